@@ -52,6 +52,9 @@ const std::vector<GroupSpec>& groups() {
       {"drive", "Inspect the drives of a container cluster",
        "  # Show each drive on each node\n"
        "  clouduler drive ls\n"},
+      {"storage", "Manage replicated storage on the nodes' own disks",
+       "  # Show whether the storage survives another failure\n"
+       "  clouduler storage status\n"},
       {"registry", "Manage the registry logins of a container cluster",
        "  # List the logins\n"
        "  clouduler registry ls\n"},
@@ -99,8 +102,8 @@ std::vector<CommandSpec> all_commands() {
        service_scale_command(), cluster_rebalance_command()});
   for (const auto list :
        {run_commands, exec_commands, log_commands, stats_commands, volume_commands,
-        volume_move_commands, volume_archive_commands, drive_commands, registry_commands,
-        network_commands, file_commands, backup_commands, settings_commands})
+        volume_move_commands, volume_archive_commands, drive_commands, storage_commands,
+        registry_commands, network_commands, file_commands, backup_commands, settings_commands})
     add(list());
   add({deploy_streams_command()});
   add({doctor_command(), openapi_command(), completion_command()});

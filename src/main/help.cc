@@ -35,10 +35,10 @@ const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level()
   static const std::vector<std::pair<std::string, std::vector<std::string>>> kHeadings{
       {"Streams", {"serve", "stream", "admin"}},
       {"Kafka", {"topic", "group", "produce", "consume"}},
-      {"Containers",
-       {"init",    "join",     "daemon",     "stack",  "service",      "instance", "node",
-        "cluster", "events",   "network",    "volume", "drive",        "registry", "config",
-        "secret",  "settings", "mark-drive", "backup", "recovery-key", "restore",  "emergency"}},
+      {"Containers", {"init",    "join",         "daemon",  "stack",    "service",  "instance",
+                      "node",    "cluster",      "events",  "network",  "volume",   "drive",
+                      "storage", "registry",     "config",  "secret",   "settings", "mark-drive",
+                      "backup",  "recovery-key", "restore", "emergency"}},
       {"Tools", {"token", "doctor", "fsck", "verify", "bench", "openapi", "completion"}}};
   return kHeadings;
 }

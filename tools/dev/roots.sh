@@ -114,3 +114,17 @@ root_with_package() {
     /clouduler.deb curl python3 busybox-static dnsmasq-base tcpdump "${NETWORK_PACKAGES[@]}" >/dev/null 2>&1 ||
     die "cannot install the package in $2"
 }
+
+# need_storage_root SYSTEM: that root with the packages of docs/tutorials/three-machines.md, except Clouduler's.
+need_storage_root() {
+  local dir=build/tools/roots/$1-ceph
+  if [ -d "$dir" ]; then return; fi
+  need_root "$1"
+  say "installing Ceph in $dir"
+  rm -rf --one-file-system "$dir.making"
+  cp -a "build/tools/roots/$1" "$dir.making"
+  DEBIAN_FRONTEND=noninteractive chroot "$dir.making" \
+    sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@" && apt-get clean' sh \
+    curl "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}" >/dev/null 2>&1 || die "cannot install Ceph in $dir"
+  mv "$dir.making" "$dir"
+}

@@ -30,6 +30,7 @@ std::vector<CommandSpec> stats_commands();
 std::vector<CommandSpec> registry_commands();
 std::vector<CommandSpec> volume_commands();
 std::vector<CommandSpec> drive_commands();
+std::vector<CommandSpec> storage_commands();
 std::vector<CommandSpec> run_commands();
 std::vector<CommandSpec> stop_commands();
 CommandSpec service_restart_command();

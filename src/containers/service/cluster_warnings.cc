@@ -19,6 +19,7 @@ ports::Task<void> log_cluster_warnings(ContainerService& node,
       for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
       for (auto& warning : voter_warnings(*view)) now.insert(warning);
       for (auto& warning : network_warnings(*view)) now.insert(warning);
+      now.insert(view->ceph.warnings.begin(), view->ceph.warnings.end());
     }
     for (const std::string& warning : now) {
       if (!logged.contains(warning)) log(warning);

@@ -31,6 +31,7 @@ enum class NodeRequest : std::uint8_t {
   retagged_images = 16,
   network_probe = 17,
   ports = 18,
+  storage = 19,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

@@ -104,6 +104,10 @@ class CurlTransfer {
     const std::string& method = request_.method;
     set(CURLOPT_URL, request_.url.c_str());
     set(CURLOPT_PATH_AS_IS, request_.sign ? 1L : 0L);
+    if (!request_.s3_login.empty()) {
+      set(CURLOPT_AWS_SIGV4, "aws:amz:us-east-1:s3");
+      set(CURLOPT_USERPWD, request_.s3_login.c_str());
+    }
     if (method == "HEAD") {
       set(CURLOPT_NOBODY, 1L);
     } else if (method != "GET") {

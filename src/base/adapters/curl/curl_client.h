@@ -32,6 +32,7 @@ struct CurlRequest {
   core::Time stall_timeout{};    // The longest time without a transferred byte. 0: none.
   std::string ca_bundle;         // Empty: the system's.
   std::string socket_path;       // A Unix socket to use instead of the URL's host.
+  std::string s3_login;          // ACCESS_KEY:SECRET_KEY, with which libcurl signs the request.
   bool may_use_proxy = false;
   const std::atomic<bool>* cancel = nullptr;  // The request ends soon after this is set.
 

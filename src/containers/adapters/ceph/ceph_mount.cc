@@ -260,6 +260,20 @@ core::Result<void> unmount_ceph(const std::string& record_file) {
   return remove_file(record_file);
 }
 
+core::Result<void> close_ceph(const std::string& record_file) {
+  TRY(const auto record, read_run_record<CephMountRecord>(record_file));
+  const std::vector<MountEntry> mounts = mounts_at(record.mount.path);
+  if (mounts.empty() || mounts.back() != record.mount) return {};
+  if (::umount2(record.mount.path.c_str(), UMOUNT_NOFOLLOW) != 0) {
+    return mount_call_failure("unmount", record.mount.path);
+  }
+  const auto deadline = std::chrono::steady_clock::now() + kCephCloseTimeout;
+  while (is_running(record) && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(kMountPollInterval);
+  }
+  return {};
+}
+
 core::Result<std::optional<std::string>> unmount_dead_ceph(const std::string& path,
                                                            const std::string& record_file) {
   TRY(const auto record, read_run_record<CephMountRecord>(record_file));

@@ -21,6 +21,11 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
              DriveOptions options, const std::vector<DriveMount>& mounts);
   ~DriveFiles() override;
 
+  void add(const DriveMount& mount);
+
+  /// Unmounts the managed drives cleanly, for a shutdown of the machine. Returns in bounded time.
+  ports::Task<void> close_mounts();
+
   /// Starts a probe of each drive that has none running, and waits at most `wait` for the results.
   ports::Task<void> probe_all(core::Time wait);
 

@@ -77,6 +77,7 @@ void DriveMonitor::follow_mount() {
 }
 
 void DriveMonitor::poll() {
+  if (is_closed_) return;
   follow_mount();
   for (DriveWorker* worker : {&preparer_, &seeder_, &flusher_, &mounter_}) worker->stop_if_idle();
   if (!ceph_.client.empty() && !status().responds() && !mounter_.is_busy()) {
@@ -274,6 +275,17 @@ ports::Task<core::Result<void>> DriveMonitor::unmount() {
   if (removed) co_return removed;
   // The kernel client can block its caller after the mount is detached. A new worker finishes.
   co_return co_await manage(DriveOperation::unmount, kUnmountCallTimeout);
+}
+
+ports::Task<void> DriveMonitor::close() {
+  if (ceph_.client.empty()) co_return;
+  is_closed_ = true;
+  co_await wait_for_probe(timers_.now() + options_.hung_after);
+  const DriveRequest request{.operation = DriveOperation::close_mount, .record = run_file("ceph")};
+  const auto closed = co_await mounter_.call(request, 2 * kCephCloseTimeout);
+  if (closed) co_return options_.log_info(fmt::format("drive {} is unmounted", config_.name));
+  options_.log_warning(
+      fmt::format("cannot unmount drive {}: {}", config_.name, closed.error().context));
 }
 
 }  // namespace adapters

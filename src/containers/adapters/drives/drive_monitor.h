@@ -52,6 +52,8 @@ class DriveMonitor {
   ports::Task<core::Result<void>> flush(std::vector<std::string> paths);
   ports::Task<core::Result<void>> mount();
   ports::Task<core::Result<void>> unmount();
+  /// Ends the probes, and unmounts a managed drive cleanly.
+  ports::Task<void> close();
 
  private:
   /// A run record.
@@ -89,6 +91,7 @@ class DriveMonitor {
   std::string problem_;
   std::string logged_problem_;
   bool is_probing_ = false;
+  bool is_closed_ = false;
   bool has_timed_out_ = false;  // Some probe of this mount took too long.
   std::shared_ptr<ports::Signal> probed_;
 

@@ -135,6 +135,7 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
       return check_ceph_mount_point(root).map([&](bool found) { response.is_mounted = found; });
     case DriveOperation::mount: return mount_ceph(request.ceph, root, request.record);
     case DriveOperation::unmount: return unmount_ceph(request.record);
+    case DriveOperation::close_mount: return close_ceph(request.record);
     case DriveOperation::unmount_if_dead:
       return unmount_dead_ceph(root, request.record).map(set_text);
     case DriveOperation::copy_volume:

@@ -33,6 +33,7 @@ enum class DriveOperation : std::uint8_t {
   mount,
   unmount,
   unmount_if_dead,
+  close_mount,
   copy_volume,
   find_subpath,
 };

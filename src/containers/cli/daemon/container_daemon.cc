@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <cstdlib>
 #include <random>
@@ -203,7 +204,7 @@ void ContainerDaemon::make_node() {
   node_->on_fatal = [](const core::Error& error) { die(error.context); };
   node_->log_line = log_line;
   node_->log_warning = [](const std::string& line) { spdlog::warn("{}", line); };
-  modules_.emplace(config, *engine_, *node_);
+  modules_.emplace(config, *engine_, *drives_, *node_);
 }
 
 // ---- who may join ----------------------------------------------------------------------------
@@ -348,7 +349,13 @@ ports::Task<void> ContainerDaemon::live() {
   while (!is_stop_asked_) co_await stop_asked_.wait();
   guard_.enter("containers to stop");
   if (must_step_down_) co_await node_->step_down();
+  const bool is_idle =
+      std::ranges::none_of(node_->reconciler().found(), &container::Found::may_run);
   co_await stop();
+  if (must_step_down_ && is_idle) {
+    guard_.enter("drives to unmount");
+    co_await drives_->files().close_mounts();
+  }
   logic_.stop();
 }
 

@@ -5,12 +5,15 @@
 #include <utility>
 
 #include "base/adapters/tls/certificate_names.h"
+#include "containers/adapters/ceph/setup/local_ceph_host.h"
 #include "containers/adapters/docker/exec/docker_exec.h"
 #include "containers/adapters/docker/images/docker_archives.h"
 #include "containers/adapters/docker/images/docker_images.h"
 #include "containers/adapters/docker/images/owned_images_file.h"
 #include "containers/adapters/docker/stats/docker_stats.h"
 #include "containers/adapters/network/probes/linux_network_probe.h"
+#include "containers/cli/daemon/peer_address.h"
+#include "containers/cli/daemon/storage_drive.h"
 
 namespace app {
 namespace {
@@ -32,10 +35,23 @@ drivers::ImagePorts docker_image_ports(adapters::DockerEngine& docker,
           .registries = images};
 }
 
+std::unique_ptr<ports::CephHost> local_ceph_host(const NodeConfig& config, NodeDrives& drives) {
+  const auto add_drive = [&config, &drives]() -> core::Result<void> {
+    TRY_VOID(record_storage_drive(config.data_dir));
+    drives.add(container::kCephDrive, storage_drive_config());
+    return {};
+  };
+  return std::make_unique<adapters::LocalCephHost>(adapters::LocalCephHost::Options{
+      .address = peer_listen_address(config.address).value_or(config.address.host),
+      .obstacle = storage_drive_conflict(config),
+      .has_drive = has_storage_drive(config.data_dir),
+      .add_drive = add_drive});
+}
+
 }  // namespace
 
 DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker,
-                             drivers::ContainerNode& node)
+                             NodeDrives& drives, drivers::ContainerNode& node)
     : context_(node.module_context()),
       exec_(context_, std::make_unique<adapters::DockerExec>(docker.api(), context_.timers),
             [&config](const std::string& name) { return is_name_of_node(config, name); }),
@@ -49,7 +65,8 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
       drives_(context_, node.drives()),
       run_(context_),
       volume_jobs_(context_, *node.node_ports().data, *node.node_ports().copies),
-      network_(context_, node.network(), std::make_unique<adapters::LinuxNetworkProbe>()) {
+      network_(context_, node.network(), std::make_unique<adapters::LinuxNetworkProbe>()),
+      storage_(context_, local_ceph_host(config, drives)) {
   node.images().set_source(
       [this](std::string image, bool always) { return images_.pull(std::move(image), always); });
   docker.cluster_login = [this](const std::string& registry) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "containers/adapters/docker/docker_engine.h"
-#include "containers/cli/daemon/node_config.h"
+#include "containers/cli/daemon/node_drives.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
@@ -9,6 +9,7 @@
 #include "containers/service/modules/network/network_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/storage/storage_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/node.h"
@@ -18,12 +19,12 @@ namespace app {
 /// Owns a daemon's modules, and connects them to their adapters. The arguments must outlive it.
 class DaemonModules {
  public:
-  DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker,
+  DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker, NodeDrives& drives,
                 drivers::ContainerNode& node);
 
   drivers::ModuleSet set() {
-    return {&exec_,   &logs_, &stats_,       &images_, &volumes_,
-            &drives_, &run_,  &volume_jobs_, &network_};
+    return {&exec_,   &logs_, &stats_,       &images_,  &volumes_,
+            &drives_, &run_,  &volume_jobs_, &network_, &storage_};
   }
 
  private:
@@ -37,6 +38,7 @@ class DaemonModules {
   drivers::RunModule run_;
   drivers::VolumeJobsModule volume_jobs_;
   drivers::NetworkModule network_;
+  drivers::StorageModule storage_;
 };
 
 }  // namespace app

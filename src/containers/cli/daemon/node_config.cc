@@ -13,10 +13,12 @@
 #include "base/core/encoding/number.h"
 #include "base/core/path.h"
 #include "containers/cli/daemon/drive_config.h"
+#include "containers/cli/daemon/storage_drive.h"
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/syntax/plain_text.h"
 #include "containers/model/compose/syntax/yaml.h"
 #include "containers/model/state/names.h"
+#include "containers/model/storage/ceph_row.h"
 
 namespace app {
 namespace {
@@ -281,7 +283,11 @@ core::Result<NodeConfig> read_node_config(const std::string& file) {
         core::Errc::invalid,
         file + ": no such file; run `clouduler init` or `clouduler join` to create it");
   }
-  return parse_node_config(*text, file);
+  TRY(NodeConfig config, parse_node_config(*text, file));
+  if (has_storage_drive(config.data_dir)) {
+    config.drives.try_emplace(container::kCephDrive, storage_drive_config());
+  }
+  return config;
 }
 
 }  // namespace app

@@ -58,6 +58,8 @@ struct NodeConfig {
 /// invalid: one line with file, line, key, value and the rule that it breaks.
 core::Result<NodeConfig> parse_node_config(std::string_view text, const std::string& file);
 
+/// Adds the drive of `clouduler storage` if the node has it.
+///
 /// invalid: the same, or the file cannot be read.
 core::Result<NodeConfig> read_node_config(const std::string& file);
 

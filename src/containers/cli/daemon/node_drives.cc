@@ -41,7 +41,8 @@ std::vector<adapters::DriveMount> drive_mounts(const NodeConfig& config) {
 NodeDrives::NodeDrives(const ports::asio::any_io_executor& executor, ports::Timers& timers,
                        const NodeConfig& config, std::uint64_t generation,
                        const std::string& run_dir)
-    : timers_(timers),
+    : executor_(executor),
+      timers_(timers),
       files_(executor, timers,
              {.node = config.name,
               .generation = generation,
@@ -57,12 +58,18 @@ NodeDrives::NodeDrives(const ports::asio::any_io_executor& executor, ports::Time
 }
 
 ports::Task<void> NodeDrives::start() {
-  const auto executor = co_await ports::asio::this_coro::executor;
   co_await files_.probe_all(kFirstProbeWait);
-  ports::spawn(executor, files_.run());
+  ports::spawn(executor_, files_.run());
   for (const auto& [name, status] : files_.statuses()) {
-    if (status.is_managed) ports::spawn(executor, check_fence(name));
+    if (status.is_managed) ports::spawn(executor_, check_fence(name));
   }
+}
+
+void NodeDrives::add(const std::string& name, const DriveConfig& drive) {
+  if (files_.statuses().contains(name)) return;
+  fences_.add_ceph(name, drive.ceph.value());
+  files_.add({name, drive.path, drive.is_replicated, drive.ceph});
+  ports::spawn(executor_, check_fence(name));
 }
 
 /// Reports missing Ceph caps before a failover needs them.

@@ -17,12 +17,16 @@ class NodeDrives {
   /// Starts the probes, and waits briefly for their first results.
   ports::Task<void> start();
 
+  /// Adds a managed drive while the daemon runs, unless it has one of that name.
+  void add(const std::string& name, const DriveConfig& drive);
+
   adapters::DriveFiles& files() { return files_; }
   adapters::DriveFences& fences() { return fences_; }
 
  private:
   ports::Task<void> check_fence(std::string drive);
 
+  const ports::asio::any_io_executor executor_;
   ports::Timers& timers_;
   adapters::DriveFiles files_;
   adapters::DriveFences fences_;

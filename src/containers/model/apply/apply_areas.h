@@ -97,6 +97,9 @@ cmdlog::Outcome apply_one(State& state, const EndVolumeJob& command);
 cmdlog::Outcome apply_one(State& state, const AttemptVolumeJob& command);
 cmdlog::Outcome apply_one(State& state, const SettleVolume& command);
 
+// apply_storage.cc
+cmdlog::Outcome apply_one(State& state, const SetCeph& command);
+
 // apply_stops.cc
 cmdlog::Outcome apply_one(State& state, const SetStopped& command);
 /// Withdraws the runs of the stack's stopped services.

@@ -48,6 +48,7 @@ struct Head {
   std::map<std::string, RegistryLogin> logins;
   std::uint64_t volumes = 0;  // Rows and aliases.
   std::map<core::Index, VolumeJob> volume_jobs;
+  CephRow ceph;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -79,7 +80,8 @@ Head head_of(const State& state) {
           state.network,
           state.logins,
           state.volumes.rows.size() + state.volumes.aliases.size(),
-          state.volume_jobs};
+          state.volume_jobs,
+          state.ceph};
 }
 
 State state_of(Head head) {
@@ -105,6 +107,7 @@ State state_of(Head head) {
   state.network = std::move(head.network);
   state.logins = std::move(head.logins);
   state.volume_jobs = std::move(head.volume_jobs);
+  state.ceph = std::move(head.ceph);
   return state;
 }
 

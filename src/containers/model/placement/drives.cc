@@ -66,6 +66,15 @@ bool can_be_fenced(const State& state, const std::string& drive) {
                      [&](const auto& node) { return has_fence(node.second.facts, drive); });
 }
 
+bool is_drive_abandoned(const State& state, const std::string& drive) {
+  const auto has_it = [&](const auto& node) { return node.second.facts.drives.contains(drive); };
+  const auto is_on_it = [&](const auto& row) { return row.second.storage.drive == drive; };
+  const auto claims_it = [&](const Writer& writer) { return writer.claim.drive == drive; };
+  return std::ranges::none_of(state.nodes, has_it) &&
+         std::ranges::none_of(state.volumes.rows, is_on_it) &&
+         std::ranges::none_of(state.writers, claims_it);
+}
+
 const std::string* find_missing_fence(const State& state, core::NodeId node) {
   if (state.cluster.supports(feature::kStorageFencing)) return nullptr;
   const NodeFacts& facts = state.nodes.at(node).facts;

@@ -29,4 +29,7 @@ const std::string* find_missing_fence(const State& state, core::NodeId node);
 /// Whether some node can have the storage of that drive shut another one out.
 bool can_be_fenced(const State& state, const std::string& drive);
 
+/// Whether no node, volume or run uses the drive, so that other storage can take its name.
+bool is_drive_abandoned(const State& state, const std::string& drive);
+
 }  // namespace container

@@ -23,6 +23,7 @@
 #include "containers/model/state/seen.h"
 #include "containers/model/state/settings.h"
 #include "containers/model/state/stack_inputs.h"
+#include "containers/model/storage/ceph_row.h"
 #include "containers/model/volumes/volume_commands.h"
 
 namespace container {
@@ -397,7 +398,7 @@ using Command = std::variant<
     WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp, RestartService, SetUpdatePhase,
     ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount, RequestFence, BeginFence,
     CompleteFence, ReleaseFencedClaims, ChangeVolumes, ReportVolumes, SetStopped, BeginVolumeJob,
-    EndVolumeJob, AttemptVolumeJob, SettleVolume>;
+    EndVolumeJob, AttemptVolumeJob, SettleVolume, SetCeph>;
 
 }  // namespace container
 

@@ -74,6 +74,7 @@ inline constexpr EventType kEventTypes[] = {
     {"stack-removed", "stack {stack} was removed", InBackup::yes},
     {"stack-started", "stack {stack} was started", InBackup::yes},
     {"stack-stopped", "stack {stack} was stopped", InBackup::yes},
+    {"storage-changed", "{}"},
     {"update-completed", "the {operation} of {stack}.{service} {}"},
     {"update-paused", "the {operation} of {stack}.{service} {}"},
     {"update-resumed", "the {operation} of {stack}.{service} {}"},

@@ -41,5 +41,7 @@ inline constexpr auto kVolumeRows = since(9, "this volume operation");
 inline constexpr auto kUploadStore = since(9, "storing uploads outside the command log");
 /// StackSpec::has_compose_defaults, and the compose keys that earlier releases rejected.
 inline constexpr auto kComposeParity = since(10, "this compose feature");
+/// State::ceph and SetCeph.
+inline constexpr auto kOwnStorage = since(10, "storage on the nodes' own disks");
 
 }  // namespace container::feature

@@ -27,6 +27,7 @@
 #include "containers/model/state/seen.h"
 #include "containers/model/state/settings.h"
 #include "containers/model/state/stack_inputs.h"
+#include "containers/model/storage/ceph_row.h"
 #include "containers/model/volumes/volume_job.h"
 
 namespace container {
@@ -224,6 +225,7 @@ struct State {
   std::map<std::string, RegistryLogin> logins;  // By registry.
   VolumeTable volumes;
   std::map<core::Index, VolumeJob> volume_jobs;
+  CephRow ceph;
   bool operator==(const State&) const = default;
 };
 

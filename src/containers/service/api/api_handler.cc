@@ -24,7 +24,7 @@ core::Result<void> parse_without_dry_run(ApiCall& call) {
   if (!is_dry) return {};
   return core::fail(
       core::Errc::invalid,
-      "'dry_run' is supported only for deploys, rollbacks, scaling, configs and secrets");
+      "'dry_run' is supported only for deploys, rollbacks, scaling, configs, secrets and storage");
 }
 
 }  // namespace

@@ -24,6 +24,8 @@
 #include "containers/service/modules/network/network_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
+#include "containers/service/modules/storage/storage_routes.h"
+#include "containers/service/modules/storage/storage_status.h"
 #include "containers/service/modules/volume_jobs/job_routes.h"
 #include "containers/service/modules/volumes/volume_restore.h"
 #include "containers/service/modules/volumes/volumes_module.h"
@@ -129,7 +131,8 @@ Section node_section() {
      {.request = "{availability?:'active'|'paused'|'drained', role?:Role}",
       .response = "{name:str, warnings:[str], moving?:[str], stranded?:[str]}"}},
     {kDelete, "/v1/nodes/{name}", kAdmin, kListenerLimit, with<remove_node>,
-     "Removes the node permanently. Warns if it must keep running until another node leads.",
+     "Removes the node permanently. Warns if it must keep running until another node leads. "
+     "Returns 409 if the cluster's own storage would stop without the node.",
      {.response = "{removed:str, warnings:[str], moving:[str], stranded:[str]}"}},
     {kPost, "/v1/nodes/{name}/confirm-down", kAdmin, kListenerLimit, with<confirm_node_down>,
      "Declares that an unreachable node's machine is off. `confirm` repeats the node's name.",
@@ -387,6 +390,40 @@ Section storage_section() {
   }};
 }
 
+Section own_storage_section() {
+  using Change = StorageChange;
+  return {"Storage", {
+    {kRead, "/v1/storage", kViewer, kNoBody, with<show_storage>,
+     "Asks Ceph for the state of the cluster's own storage. `copies` counts the current copies of "
+     "the data that has the fewest, and `pending` lists the unfinished work.",
+     {.response = "Storage"}},
+    {kPost, "/v1/storage/init", kAdmin, kListenerLimit, with<change_storage, Change::init>,
+     "Begins to set up the storage. This and the next five routes return 409 with one line for "
+     "each failed check. An empty `plan` means that the change is already recorded.",
+     {.request = "{disks:[{node:str, device:str}], dry_run?:bool}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/add", kAdmin, kListenerLimit, with<change_storage, Change::add>,
+     "Begins to add disks.",
+     {.request = "{disks:[{node:str, device:str}], dry_run?:bool}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/remove", kAdmin, kListenerLimit, with<change_storage, Change::remove>,
+     "Begins to remove a disk, which is a device or `osd.N`, or all of the node's disks.",
+     {.request = "{node:str, disk?:str, dry_run?:bool}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/replace", kAdmin, kListenerLimit, with<change_storage, Change::replace>,
+     "Begins to replace the disk `old` with the device.",
+     {.request = "{node:str, device:str, old?:str, dry_run?:bool}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/restart", kAdmin, kListenerLimit, with<change_storage, Change::restart>,
+     "Begins to restart Ceph's daemons on one node or on all.",
+     {.request = "{node?:str, dry_run?:bool}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/forget", kAdmin, kListenerLimit, with<change_storage, Change::forget>,
+     "Drops the cluster's record of the storage. Ceph and the drive keep running.",
+     {.request = "{dry_run?:bool}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/buckets", kAdmin, kListenerLimit, with<create_storage_bucket>,
+     "Starts an S3 gateway on every node, and returns the keys of a bucket, which it creates if "
+     "necessary. Repeat the request after a 503.",
+     {.request = "{name:str}",
+      .response = "{name:str, port:uint, region:str, access_key:str, secret_key:str}"}},
+  }};
+}
+
 Section image_section() {
   return {"Images and registries", {
     {kRead, "/v1/images/{id}", kViewer, kNoBody, with<show_image>,
@@ -503,8 +540,8 @@ const Router<ContainerApi>& container_router() {
        .allows_empty_body = true,
        .schemas = container_schemas()},
       {cluster_section(), node_section(), stack_section(), service_section(), instance_section(),
-       monitoring_section(), network_section(), file_section(), storage_section(), image_section(),
-       settings_section(), backup_section(),
+       monitoring_section(), network_section(), file_section(), storage_section(),
+       own_storage_section(), image_section(), settings_section(), backup_section(),
        token_routes<ContainerApi>("/v1/access", "/v1/access/{name...}"), fallback_section()});
   return router;
 }

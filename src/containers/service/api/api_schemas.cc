@@ -110,6 +110,13 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Drive", "{name:str, replicated:bool, default:bool, fence:'none'|'command'|'cephfs', "
     "nodes:[{node:str, state:str, free_bytes:uint|null, total_bytes:uint|null, client:str, "
     "problem:str}]}"},
+  {"Storage", "{configured:bool, drive?:str, fsid?:str, "
+    "state?:'initializing'|'healthy'|'degraded'|'unavailable'|'unknown', summary?:str, "
+    "copies?:uint|null, rebuilt_percent?:uint|null, total_bytes?:uint|null, used_bytes?:uint|null, "
+    "gateways?:bool, hosts?:[{node:str, address:str, monitor:str, metadata_server:str, "
+    "disks:[{device:str, osd:str|null, state:str, total_bytes:uint|null, used_bytes:uint|null}]}], "
+    "pending?:[str], problems?:[{node:str, text:str}], warnings?:[str], ceph_health?:[str]}"},
+  {"StoragePlan", "{plan:[str], warnings:[str]}"},
   {"RegistryLogin", "{registry:str, username:str, changed_at:str|null}"},
   {"Settings", "{node_timeout:str, fence_timeout:str, probe_interval:str, stop_grace:str, "
     "handover:'safe'|'prompt', drive_timeout:str, version:uint, graces:[{service:str, "

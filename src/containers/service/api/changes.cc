@@ -15,6 +15,7 @@
 #include "containers/service/api/json/volumes_json.h"
 #include "containers/service/api/move_check.h"
 #include "containers/service/api/names.h"
+#include "containers/service/modules/storage/storage_routes.h"
 #include "containers/service/modules/volume_jobs/job_routes.h"
 
 namespace drivers {
@@ -196,6 +197,8 @@ ApiTask change_node(ApiCall& call) {
 }
 
 ApiTask remove_node(ApiCall& call) {
+  CO_TRY_VOID(existing_node(*call.service.view(), call.name));
+  CO_TRY(std::string storage_warning, co_await check_storage_without(call, call.name));
   CO_TRY(const core::NodeId node, existing_node(*call.service.view(), call.name));
   const bool is_needed =
       call.service.status().leader == node && !can_elect_without(*call.service.view(), node);
@@ -212,6 +215,7 @@ ApiTask remove_node(ApiCall& call) {
   }
   if (std::string lost = removed_node_warning(*call.service.view(), call.name); !lost.empty())
     warnings.push_back(std::move(lost));
+  if (!storage_warning.empty()) warnings.push_back(std::move(storage_warning));
   ApiJson response{{"removed", call.name}, {"warnings", std::move(warnings)}};
   add_forecast(forecast, response);
   co_return response;

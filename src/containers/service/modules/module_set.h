@@ -14,6 +14,7 @@ class DrivesModule;
 class RunModule;
 class VolumeJobsModule;
 class NetworkModule;
+class StorageModule;
 
 /// The modules of a node. A daemon has all of them. A test may omit a module if it calls none of
 /// that module's routes.
@@ -27,6 +28,7 @@ struct ModuleSet {
   RunModule* run = nullptr;
   VolumeJobsModule* volume_jobs = nullptr;
   NetworkModule* network = nullptr;
+  StorageModule* storage = nullptr;
 
   std::vector<Module*> all() const;
 };

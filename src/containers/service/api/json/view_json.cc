@@ -176,6 +176,7 @@ ApiJson nodes_json(const ApiMoment& moment) {
   }
   ApiJson warnings = voter_warnings(*moment.view);
   for (const std::string& warning : network_warnings(*moment.view)) warnings.push_back(warning);
+  for (const std::string& warning : moment.view->ceph.warnings) warnings.push_back(warning);
   return ApiJson{{"nodes", std::move(list)}, {"warnings", std::move(warnings)}};
 }
 

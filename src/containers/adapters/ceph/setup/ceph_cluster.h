@@ -1,0 +1,24 @@
+#pragma once
+
+#include <string>
+
+#include "containers/ports/ceph_host.h"
+
+// Requests to the Ceph cluster, from any machine with the administrator's keyring. CephStep::Kind
+// describes the steps. All of these functions block.
+
+namespace adapters {
+
+core::Result<container::CephReport> read_ceph_report();
+
+core::Result<void> create_ceph_file_system();
+/// Returns the keyring of the drive's user.
+core::Result<std::string> create_drive_user();
+core::Result<void> create_gateway_pools();
+core::Result<container::BucketKeys> create_ceph_bucket(const std::string& name);
+
+core::Result<void> drain_ceph_disk(const std::string& uuid);
+core::Result<void> purge_ceph_disk(const std::string& uuid);
+core::Result<void> remove_ceph_host(const std::string& name);
+
+}  // namespace adapters

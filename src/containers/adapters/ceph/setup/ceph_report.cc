@@ -1,0 +1,132 @@
+#include "containers/adapters/ceph/setup/ceph_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
+
+namespace adapters {
+namespace {
+
+using CephJson = nlohmann::json;
+using container::CephReport;
+
+void read_osds(const CephJson& json, CephReport& report) {
+  for (const CephJson& one : json.at("osdmap").at("osds")) {
+    report.osds.push_back({.id = one.at("osd"),
+                           .uuid = one.at("uuid"),
+                           .host = {},
+                           .is_up = one.at("up") == 1,
+                           .up_from = one.at("up_from")});
+  }
+  for (const CephJson& bucket : json.at("crushmap").at("buckets")) {
+    const std::string name = bucket.at("name");
+    // Each device class has a copy of the tree, with names such as `a~ssd`.
+    if (bucket.at("type_name") != "host" || name.find('~') != std::string::npos) continue;
+    for (const CephJson& item : bucket.at("items")) {
+      for (container::CephOsd& osd : report.osds) {
+        if (item.at("id") != osd.id) continue;
+        osd.host = name;
+        osd.has_weight = item.at("weight") != 0;
+      }
+    }
+  }
+  for (const CephJson& pool : json.at("osdmap").at("pools")) {
+    if (pool.at("size") < container::kCephCopies ||
+        pool.at("min_size") < container::kMinCephCopies) {
+      report.unsafe_pools.push_back(pool.at("pool_name"));
+    }
+  }
+}
+
+void read_daemons(const CephJson& json, CephReport& report) {
+  const CephJson& quorum = json.at("quorum");
+  for (const CephJson& monitor : json.at("monmap").at("mons")) {
+    report.monitors.push_back(monitor.at("name"));
+    if (std::find(quorum.begin(), quorum.end(), monitor.at("rank")) != quorum.end()) {
+      report.quorum.push_back(monitor.at("name"));
+    }
+  }
+  for (const CephJson& server : json.at("fsmap").at("standbys")) {
+    report.standby_metadata_servers.push_back(server.at("name"));
+  }
+  for (const CephJson& file_system : json.at("fsmap").at("filesystems")) {
+    for (const CephJson& server : file_system.at("mdsmap").at("info")) {
+      if (server.at("state") == "up:standby-replay") {
+        report.standby_metadata_servers.push_back(server.at("name"));
+      } else if (server.at("state") == "up:active" && !server.contains("laggy_since")) {
+        report.active_metadata_server = server.at("name");
+      }
+    }
+  }
+  for (const CephJson& check : json.at("health").at("checks")) {
+    report.health.push_back(check.at("summary").at("message"));
+  }
+}
+
+/// Counts copies as `ceph osd ok-to-stop` does.
+container::CephGroup read_group(const CephJson& json, CephReport& report) {
+  const std::string states = "+" + json.at("state").get<std::string>() + "+";
+  const auto is = [&](const char* state) { return states.find(state) != std::string::npos; };
+  // Ceph 16 prints the epoch as text.
+  const CephJson& epoch = json.at("reported_epoch");
+  container::CephGroup group{
+      .is_active = is("+active+") && !is("+stale+"),
+      .epoch = epoch.is_string()
+                   ? core::parse_number<std::uint64_t>(epoch.get<std::string>()).value_or(0)
+                   : epoch.get<std::uint64_t>(),
+      .acting = json.at("acting"),
+      .complete = {}};
+  if (group.is_active && !is("+degraded+")) group.complete = group.acting;
+  if (group.is_active && is("+degraded+")) {
+    for (const CephJson& osd : json.at("avail_no_missing")) {
+      const auto id = core::parse_number<std::uint32_t>(osd.get<std::string>());
+      if (id) group.complete.push_back(*id);
+    }
+  }
+  report.is_rebuilding = report.is_rebuilding || is("recover") || is("backfill");
+  return group;
+}
+
+void read_statistics(const CephJson& json, CephReport& report) {
+  const CephJson& map = json.at("pg_map");
+  report.has_statistics = json.at("pg_ready");
+  for (const CephJson& group : map.at("pg_stats")) {
+    report.groups.push_back(read_group(group, report));
+  }
+  const CephJson& sum = map.at("pg_stats_sum").at("stat_sum");
+  const auto count = [&](const char* name) {
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(0, sum.at(name).get<std::int64_t>()));
+  };
+  report.object_copies = count("num_object_copies");
+  report.copies_to_rebuild = count("num_objects_degraded") + count("num_objects_misplaced");
+  for (const CephJson& one : map.at("osd_stats")) {
+    for (container::CephOsd& osd : report.osds) {
+      if (one.at("osd") != osd.id || !osd.is_up) continue;
+      osd.total_bytes = one.at("statfs").at("total");
+      osd.used_bytes = osd.total_bytes - one.at("statfs").at("available").get<std::uint64_t>();
+    }
+  }
+}
+
+}  // namespace
+
+core::Result<CephReport> parse_ceph_report(std::string_view report, std::string_view statistics) {
+  CephReport parsed;
+  TRY(const CephJson maps, core::read_json<CephJson>(report));
+  try {
+    read_osds(maps, parsed);
+    read_daemons(maps, parsed);
+    if (statistics.empty()) return parsed;
+    TRY(const CephJson groups, core::read_json<CephJson>(statistics));
+    read_statistics(groups, parsed);
+  } catch (const CephJson::exception& error) {
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("Ceph's report has an unsupported format: {}", error.what()));
+  }
+  return parsed;
+}
+
+}  // namespace adapters

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "base/adapters/files/worker_pool.h"
+#include "containers/ports/ceph_host.h"
+
+namespace adapters {
+
+/// The distribution's Ceph on this machine.
+class LocalCephHost final : public ports::CephHost {
+ public:
+  struct Options {
+    std::string address;   // This node's IP address.
+    std::string obstacle;  // CephSetup::obstacle, if the node's configuration has one.
+    bool has_drive = false;
+    /// Gives the node the drive, now and after a restart. Runs on the caller's thread.
+    std::function<core::Result<void>()> add_drive;
+  };
+
+  explicit LocalCephHost(Options options) : options_(std::move(options)) {}
+
+  ports::Task<core::Result<container::CephSetup>> setup() override;
+  ports::Task<core::Result<container::HostSurvey>> survey(
+      container::SurveyRequest request) override;
+  ports::Task<core::Result<container::CephReport>> report() override;
+  ports::Task<core::Result<void>> run(container::CephStep step) override;
+  ports::Task<core::Result<std::string>> admin_keyring() override;
+  ports::Task<core::Result<container::BucketKeys>> create_bucket(std::string name) override;
+
+ private:
+  Options options_;
+  WorkerPool steps_{1};
+  WorkerPool queries_{3};  // A report, a survey and a bucket can be under way together.
+};
+
+}  // namespace adapters

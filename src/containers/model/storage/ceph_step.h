@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "containers/model/storage/ceph_facts.h"
+#include "containers/model/storage/ceph_row.h"
+
+namespace container {
+
+/// One piece of work on the storage. Each can be interrupted at any point and then repeated.
+struct CephStep {
+  enum class Kind : std::uint8_t {
+    // On this machine.
+    configure,     // Writes ceph.conf for `fsid` and `monitors`.
+    found,         // Creates the keys and the first monitor.
+    install_keys,  // Stores `keyring`, which the driver fetches from another node.
+    add_host,      // Creates the monitor, the manager and the metadata server.
+    add_disk,      // Creates the OSD of `disk`. The driver checks the device first.
+    add_drive,
+    add_gateway,
+    stop_disk,  // Stops the OSD of `disk` for good, and leaves the device as it is.
+    stop_host,  // Stops what add_host has created.
+    restart,    // Restarts `daemon`.
+    // In the Ceph cluster.
+    create_file_system,
+    create_gateway_pools,
+    drain_disk,   // Takes the weight from the OSD of `disk`.
+    purge_disk,   // Removes that OSD.
+    remove_host,  // Removes the monitor and the keys of `node`.
+    // Only in the command log.
+    finish,
+    cancel_restarts,
+    record_warnings,
+  };
+  Kind kind = Kind::configure;
+  std::string node = {};
+  std::string name = {};  // ceph_name() of `node`.
+  std::string fsid = {};
+  Words monitors = {};
+  std::string keyring = {};
+  CephDisk disk = {};
+  CephDaemon daemon = CephDaemon::monitor;
+  Words warnings = {};
+};
+
+}  // namespace container

@@ -1,0 +1,394 @@
+#include "containers/model/storage/ceph_steps.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "containers/model/storage/ceph_changes.h"
+#include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/host_checks.h"
+
+namespace container {
+namespace {
+
+using StepKind = CephStep::Kind;
+
+/// While work waits for Ceph. Each report starts two programs.
+constexpr core::Time kCephWorkPause = std::chrono::seconds(3);
+constexpr core::Time kMountWaitPause = std::chrono::milliseconds(500);
+
+const NodeRow* node_named(const State& state, const std::string& name) {
+  for (const auto& [id, node] : state.nodes) {
+    if (node.name == name) return &node;
+  }
+  return nullptr;
+}
+
+bool is_node_reachable(const State& state, const std::string& name) {
+  const NodeRow* node = node_named(state, name);
+  return node != nullptr && node->is_reachable;
+}
+
+CephStep step_of(StepKind kind, const std::string& node, const CephDisk& disk = {}) {
+  return {.kind = kind, .node = node, .name = ceph_name(node), .disk = disk};
+}
+
+CephStep restart_step(const CephRestart& restart) {
+  CephStep step = step_of(StepKind::restart, restart.node);
+  step.daemon = restart.daemon;
+  return step;
+}
+
+bool is_being_added(const CephDisk& disk) {
+  return disk.phase == CephPhase::adding;
+}
+
+bool any_disk_is_being_added(const CephRow& row) {
+  return std::ranges::any_of(row.members, [](const auto& member) {
+    return std::ranges::any_of(member.second.disks, is_being_added);
+  });
+}
+
+Words members_without_drive(const State& state) {
+  Words names;
+  for (const auto& [name, member] : state.ceph.members) {
+    const NodeRow* node = node_named(state, name);
+    const bool has_drive = node != nullptr && node->facts.drives.contains(kCephDrive);
+    if (member.phase != CephPhase::removing && !has_drive) names.push_back(name);
+  }
+  return names;
+}
+
+/// A disk that works is emptied first if other disks can take its place.
+bool must_drain(const CephRow& row, const CephOsd& osd) {
+  return osd.is_up && count_lasting_hosts(row) >= kCephCopies;
+}
+
+/// Why an OSD that is being removed must stay in Ceph. Empty: it can be purged.
+std::string why_osd_stays(const CephRow& row, const CephReport& report, const CephOsd& osd) {
+  if (osd.is_up && any_disk_is_being_added(row)) return "a new disk is not ready";
+  const bool has_data = std::ranges::any_of(report.groups, [&](const CephGroup& group) {
+    return std::ranges::count(group.acting, osd.id) != 0;
+  });
+  if (must_drain(row, osd) && (osd.has_weight || has_data)) return "its data is being copied";
+  return why_disks_are_needed(report, {osd.id});
+}
+
+std::string why_monitor_stays(const CephReport& report, const std::string& node) {
+  const std::string name = ceph_name(node);
+  if (std::ranges::count(report.monitors, name) == 0) return "";
+  const auto others = std::ranges::count_if(report.quorum, [&](auto& one) { return one != name; });
+  if (2 * static_cast<std::size_t>(others) > report.monitors.size() - 1) return "";
+  return "the other monitors would have no majority";
+}
+
+class CephPlanner {
+ public:
+  CephPlanner(const State& state, const std::string& self, const CephSetup& setup,
+              const CephAnswer& answer)
+      : state_(state), row_(state.ceph), self_(self), setup_(setup), answer_(answer) {
+    const auto found = row_.members.find(self);
+    // A new machine can have the name of a member that is gone.
+    if (found != row_.members.end() && found->second.address == setup.address) {
+      member_ = &found->second;
+    }
+  }
+
+  CephPlan plan() && {
+    if (!prepare_machine()) return std::move(plan_);
+    // Steps that rely on the report come first, because a failed step can take a minute.
+    restart_own_daemons();
+    if (ceph_coordinator(state_) == self_) coordinate();
+    stop_removed_daemons();
+    add_own_parts();
+    return std::move(plan_);
+  }
+
+ private:
+  void add(StepKind kind, const CephDisk& disk = {}) {
+    plan_.steps.push_back(step_of(kind, self_, disk));
+    plan_.steps.back().fsid = row_.fsid;
+  }
+
+  /// Null until the driver has a report.
+  const CephReport* report() {
+    plan_.needs_report = !answer_;
+    return answer_ && *answer_ ? &**answer_ : nullptr;
+  }
+
+  /// As report(), for work that waits for a change in Ceph.
+  const CephReport* await_report() {
+    plan_.pause = std::min(plan_.pause, kCephWorkPause);
+    return report();
+  }
+
+  /// Returns whether the machine can run `ceph`.
+  bool prepare_machine() {
+    const bool is_new = member_ != nullptr && member_->phase == CephPhase::adding;
+    plan_.problem = setup_problem(setup_, row_.fsid, is_new ? CephRole::member : CephRole::client);
+    if (!plan_.problem.empty()) return false;
+    Words monitors;
+    for (const auto& [name, member] : row_.members) monitors.push_back(member.address);
+    if (setup_.fsid.empty() || setup_.monitors != monitors) {
+      add(StepKind::configure);
+      plan_.steps.back().monitors = std::move(monitors);
+    } else if (row_.stage == CephStage::planned) {
+      if (member_ != nullptr && row_.founder == self_) add(StepKind::found);
+    } else if (!setup_.has_keys) {
+      add(StepKind::install_keys);
+    } else {
+      return true;
+    }
+    return false;
+  }
+
+  void add_own_parts() {
+    if (member_ != nullptr && member_->phase == CephPhase::adding) add(StepKind::add_host);
+    if (member_ != nullptr && member_->phase == CephPhase::active) {
+      for (const CephDisk& disk : member_->disks) {
+        if (is_being_added(disk)) add_disk(disk);
+      }
+    }
+    if (row_.stage >= CephStage::has_file_system && !setup_.has_drive) add(StepKind::add_drive);
+    if (row_.gateways == CephGateways::on && !setup_.has_gateway) {
+      plan_.problem = setup_problem(setup_, row_.fsid, CephRole::gateway);
+      if (plan_.problem.empty()) add(StepKind::add_gateway);
+    }
+  }
+
+  void add_disk(const CephDisk& disk) {
+    // The OSD of an exchanged disk must not open its successor.
+    for (const CephDisk& old : member_->disks) {
+      if (old.phase == CephPhase::removing && old.path == disk.path &&
+          std::ranges::count(setup_.disks, old.uuid) != 0) {
+        return add(StepKind::stop_disk, old);
+      }
+    }
+    add(StepKind::add_disk, disk);
+  }
+
+  /// The row is no evidence of a removal, because a forced quorum recovery can set it back.
+  void stop_removed_daemons() {
+    for (const std::string& uuid : setup_.disks) {
+      if (member_ != nullptr && std::ranges::count(member_->disks, uuid, &CephDisk::uuid) != 0) {
+        continue;
+      }
+      if (const CephReport* ceph = report(); ceph != nullptr && find_osd(*ceph, uuid) == nullptr) {
+        add(StepKind::stop_disk, {.uuid = uuid, .device = {}, .path = {}});
+      }
+    }
+    if (member_ != nullptr || setup_.monitor.empty()) return;
+    const CephReport* ceph = report();
+    if (ceph == nullptr || std::ranges::count(ceph->monitors, setup_.monitor) != 0) return;
+    add(StepKind::stop_host);
+    plan_.steps.back().name = setup_.monitor;
+  }
+
+  void restart_own_daemons() {
+    if (row_.restarts.empty() || row_.restarts.front().node != self_) return;
+    const CephReport* ceph = await_report();
+    if (ceph != nullptr && why_daemon_is_needed(*ceph, self_, row_.restarts[0].daemon).empty()) {
+      plan_.steps.push_back(restart_step(row_.restarts.front()));
+    }
+  }
+
+  void coordinate() {
+    remove_one_part();
+    if (!row_.restarts.empty() && !is_node_reachable(state_, row_.restarts.front().node)) {
+      add(StepKind::cancel_restarts);
+    }
+    if (row_.stage == CephStage::founded) {
+      const bool has_disks =
+          count_lasting_hosts(row_) >= kCephCopies && !any_disk_is_being_added(row_);
+      if (has_disks) add(StepKind::create_file_system);
+    } else if (row_.stage == CephStage::has_file_system) {
+      finish_setup();
+    } else {
+      if (row_.gateways == CephGateways::requested) add(StepKind::create_gateway_pools);
+      if (row_.restarts.empty()) update_warnings();
+    }
+  }
+
+  void finish_setup() {
+    if (!members_without_drive(state_).empty()) {
+      plan_.pause = kMountWaitPause;
+    } else if (assess(row_, await_report()).condition == CephCondition::healthy) {
+      add(StepKind::finish);
+    }
+  }
+
+  void update_warnings() {
+    Words warnings = assess(row_, report()).warnings;
+    if (!answer_ || warnings == row_.warnings) return;
+    add(StepKind::record_warnings);
+    plan_.steps.back().warnings = std::move(warnings);
+  }
+
+  /// One at a time, because each removal changes what the next may take away.
+  void remove_one_part() {
+    for (const auto& [node, member] : row_.members) {
+      if (member.phase == CephPhase::removing && member.disks.empty()) {
+        const CephReport* ceph = await_report();
+        if (ceph == nullptr || !why_monitor_stays(*ceph, node).empty()) continue;
+        return plan_.steps.push_back(step_of(StepKind::remove_host, node));
+      }
+      for (const CephDisk& disk : member.disks) {
+        const CephReport* ceph = disk.phase == CephPhase::removing ? await_report() : nullptr;
+        if (ceph == nullptr) continue;
+        const CephOsd* osd = find_osd(*ceph, disk.uuid);
+        if (osd == nullptr || why_osd_stays(row_, *ceph, *osd).empty()) {
+          return plan_.steps.push_back(step_of(StepKind::purge_disk, node, disk));
+        }
+        if (must_drain(row_, *osd) && osd->has_weight && !any_disk_is_being_added(row_)) {
+          return plan_.steps.push_back(step_of(StepKind::drain_disk, node, disk));
+        }
+      }
+    }
+  }
+
+  const State& state_;
+  const CephRow& row_;
+  const std::string& self_;
+  const CephSetup& setup_;
+  const CephAnswer& answer_;
+  const CephMember* member_ = nullptr;
+  CephPlan plan_;
+};
+
+void record_in_member(SetCeph& command, const CephStep& step) {
+  const auto found = command.row.members.find(step.node);
+  if (found == command.row.members.end()) return;
+  CephMember& member = found->second;
+  const auto disk = std::ranges::find(member.disks, step.disk.uuid, &CephDisk::uuid);
+  const bool has_disk = disk != member.disks.end();
+  if (step.kind == StepKind::add_host && member.phase == CephPhase::adding) {
+    member.phase = CephPhase::active;
+  } else if (step.kind == StepKind::add_disk && has_disk && is_being_added(*disk)) {
+    disk->phase = CephPhase::active;
+  } else if (step.kind == StepKind::purge_disk && has_disk) {
+    command.event = fmt::format("{} of node {} has left the storage", disk->device, step.node);
+    member.disks.erase(disk);
+  } else if (step.kind == StepKind::remove_host && member.phase == CephPhase::removing) {
+    command.row.members.erase(found);
+  }
+}
+
+const char* ceph_daemon_text(CephDaemon daemon) {
+  switch (daemon) {
+    case CephDaemon::monitor: return "monitor";
+    case CephDaemon::manager: return "manager";
+    case CephDaemon::disks: return "OSDs";
+    case CephDaemon::metadata_server: return "metadata server";
+    case CephDaemon::gateway: break;
+  }
+  return "S3 gateway";
+}
+
+}  // namespace
+
+CephPlan plan_ceph(const State& state, const std::string& self, const CephSetup& setup,
+                   const CephAnswer& report) {
+  return CephPlanner(state, self, setup, report).plan();
+}
+
+std::string ceph_coordinator(const State& state) {
+  for (const auto& [name, member] : state.ceph.members) {
+    if (member.phase == CephPhase::active && is_node_reachable(state, name)) return name;
+  }
+  return "";
+}
+
+SetCeph record_step(CephRow row, const CephStep& step) {
+  SetCeph command{.row = std::move(row), .event = {}};
+  CephRow& next = command.row;
+  if (!next.exists()) return command;
+  switch (step.kind) {
+    case StepKind::found: next.stage = std::max(next.stage, CephStage::founded); break;
+    case StepKind::create_file_system:
+      next.stage = std::max(next.stage, CephStage::has_file_system);
+      break;
+    case StepKind::finish:
+      next.stage = CephStage::ready;
+      command.event = "the storage is ready";
+      break;
+    case StepKind::create_gateway_pools: next.gateways = CephGateways::on; break;
+    case StepKind::restart: std::erase(next.restarts, CephRestart{step.node, step.daemon}); break;
+    case StepKind::cancel_restarts:
+      next.restarts.clear();
+      command.event = "the restart of Ceph was cancelled, because a node is unreachable";
+      break;
+    case StepKind::record_warnings:
+      next.warnings = step.warnings;
+      command.event = step.warnings.empty() ? "the storage is healthy again"
+                                            : fmt::to_string(fmt::join(step.warnings, "; "));
+      break;
+    default: record_in_member(command, step);
+  }
+  return command;
+}
+
+std::string describe(const CephStep& step) {
+  switch (step.kind) {
+    case StepKind::configure: return "write Ceph's configuration";
+    case StepKind::found: return "create the first monitor on node " + step.node;
+    case StepKind::install_keys: return "fetch Ceph's keys";
+    case StepKind::add_host: return "start Ceph on node " + step.node;
+    case StepKind::add_disk:
+      return fmt::format("set up {} of node {}", step.disk.device, step.node);
+    case StepKind::add_drive: return "add the drive";
+    case StepKind::add_gateway: return "start the S3 gateway";
+    case StepKind::stop_disk: return "stop the OSD of a removed disk";
+    case StepKind::stop_host: return "stop Ceph on node " + step.node;
+    case StepKind::restart:
+      return fmt::format("restart the {} of node {}", ceph_daemon_text(step.daemon), step.node);
+    case StepKind::create_file_system: return "create the file system";
+    case StepKind::create_gateway_pools: return "create the pools for S3";
+    case StepKind::drain_disk:
+    case StepKind::purge_disk:
+      return fmt::format("remove {} of node {}", step.disk.device, step.node);
+    case StepKind::remove_host: return "remove the monitor of node " + step.node;
+    case StepKind::finish:
+    case StepKind::cancel_restarts:
+    case StepKind::record_warnings: break;
+  }
+  return "update the command log";
+}
+
+Words pending_ceph_work(const State& state, const CephReport* report) {
+  const CephRow& row = state.ceph;
+  Words work;
+  const auto add = [&](const CephStep& step, const std::string& why = "") {
+    work.push_back(fmt::format("waiting to {}{}{}", describe(step), why.empty() ? "" : ": ", why));
+  };
+  const auto if_down = [&](const std::string& node) {
+    return is_node_reachable(state, node) ? "" : "the node is unreachable";
+  };
+  for (const auto& [node, member] : row.members) {
+    if (member.phase == CephPhase::adding) add(step_of(StepKind::add_host, node), if_down(node));
+    if (member.phase == CephPhase::removing && member.disks.empty()) {
+      add(step_of(StepKind::remove_host, node), report ? why_monitor_stays(*report, node) : "");
+    }
+    for (const CephDisk& disk : member.disks) {
+      if (is_being_added(disk)) add(step_of(StepKind::add_disk, node, disk), if_down(node));
+      if (disk.phase != CephPhase::removing) continue;
+      const CephOsd* osd = report ? find_osd(*report, disk.uuid) : nullptr;
+      add(step_of(StepKind::purge_disk, node, disk), osd ? why_osd_stays(row, *report, *osd) : "");
+    }
+  }
+  if (row.stage == CephStage::founded && work.empty()) {
+    add({.kind = StepKind::create_file_system},
+        count_lasting_hosts(row) < kCephCopies ? "it needs disks on three hosts" : "");
+  } else if (row.stage == CephStage::has_file_system) {
+    const Words nodes = members_without_drive(state);
+    work.push_back(nodes.empty() ? "waiting for Ceph to report three copies"
+                                 : fmt::format("waiting for node {} to mount the drive",
+                                               fmt::join(nodes, ", ")));
+  }
+  if (!row.restarts.empty()) {
+    const CephRestart& next = row.restarts.front();
+    add(restart_step(next), report ? why_daemon_is_needed(*report, next.node, next.daemon) : "");
+  }
+  return work;
+}
+
+}  // namespace container

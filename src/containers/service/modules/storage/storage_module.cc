@@ -1,0 +1,168 @@
+#include "containers/service/modules/storage/storage_module.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/ports/concurrency.h"
+#include "containers/model/storage/ceph_health.h"
+#include "containers/service/api/names.h"
+#include "containers/service/task_group.h"
+
+namespace drivers {
+namespace {
+
+/// A report costs about half a second of CPU time.
+constexpr core::Time kSampleAge = std::chrono::seconds(25);
+constexpr core::Time kProgressTimeout = std::chrono::seconds(3);
+
+template <class Reply>
+core::Result<std::string> encoded_reply(const core::Result<Reply>& reply) {
+  return reply.map([](const Reply& value) { return core::encoded(value); });
+}
+
+}  // namespace
+
+StorageModule::StorageModule(ModuleContext context, std::unique_ptr<ports::CephHost> host)
+    : context_(std::move(context)), host_(std::move(host)) {
+  context_.requests.handle(NodeRequest::storage, [this](core::NodeId, std::string body) {
+    return serve(std::move(body));
+  });
+}
+
+ports::Task<core::Result<std::string>> StorageModule::serve(std::string body) {
+  using Kind = StorageCall::Kind;
+  CO_TRY(const StorageCall call, core::decoded<StorageCall>(body));
+  if (call.kind == Kind::clock) co_return core::encoded(context_.timers.wall_now());
+  if (call.kind == Kind::survey) co_return encoded_reply(co_await host_->survey(call.survey));
+  CO_TRY(const container::CephSetup setup, co_await host_->setup());
+  if (call.kind == Kind::progress) {
+    co_return core::encoded(StorageProgress{setup, keeper_.problem()});
+  }
+  // The machine may have another Ceph, whose keys are not ours to use.
+  if (!setup.has_keys || setup.fsid != context_.service.view()->ceph.fsid) {
+    co_return core::fail(core::Errc::not_found, "the node does not have Ceph's keys");
+  }
+  if (call.kind == Kind::report) co_return encoded_reply(co_await host_->report());
+  if (call.kind == Kind::keyring) co_return encoded_reply(co_await host_->admin_keyring());
+  if (call.kind == Kind::bucket)
+    co_return encoded_reply(co_await host_->create_bucket(call.bucket));
+  co_return core::fail(core::Errc::invalid, "the node does not support this storage request");
+}
+
+ports::Task<core::Result<container::CephReport>> StorageModule::ask_ceph() {
+  const StorageCall call{.kind = StorageCall::Kind::report};
+  const core::NodeId self = context_.service.status().self;
+  auto own = co_await call_storage<container::CephReport>(context_, self, call);
+  const container::StatePtr view = context_.service.view();
+  const auto other = find_node_id(*view, ceph_coordinator(*view));
+  if (own || own.error().code != core::Errc::not_found || !other) co_return own;
+  co_return co_await call_storage<container::CephReport>(context_, *other, call);
+}
+
+ports::Task<void> StorageModule::update_report() {
+  report_ = co_await ask_ceph();
+  reported_at_ = context_.timers.now();
+  is_reporting_ = false;
+  reported_.notify_all();
+}
+
+ports::Task<core::Result<container::CephReport>> StorageModule::report() {
+  if (!std::exchange(is_reporting_, true)) ports::spawn(context_.logic, update_report());
+  co_await reported_.wait();
+  co_return report_.value_or(core::fail(core::Errc::unknown, "the request was cancelled"));
+}
+
+ports::Task<StorageModule::Progress> StorageModule::progress() {
+  const container::StatePtr view = context_.service.view();
+  const std::string call = core::encoded(StorageCall());
+  const NodeResponses responses = co_await poll_nodes(context_, member_ids(*view),
+                                                      NodeRequest::storage, call, kProgressTimeout);
+  Progress nodes;
+  for (const auto& [id, response] : responses) {
+    nodes.emplace(node_name(*view, id), response.and_then([](const std::string& bytes) {
+      return core::decoded<StorageProgress>(bytes);
+    }));
+  }
+  co_return nodes;
+}
+
+ports::Task<core::Result<container::HostSurvey>> StorageModule::survey_node(
+    core::NodeId node, container::SurveyRequest request) {
+  const StorageCall clock{.kind = StorageCall::Kind::clock};
+  const core::WallMs before = context_.timers.wall_now();
+  CO_TRY(const core::WallMs theirs, co_await call_storage<core::WallMs>(context_, node, clock));
+  const core::WallMs after = std::max(before, context_.timers.wall_now());
+  const StorageCall call{.kind = StorageCall::Kind::survey, .survey = std::move(request)};
+  CO_TRY(auto found, co_await call_storage<container::HostSurvey>(context_, node, call));
+  found.clock_offset_ms = theirs - std::clamp(theirs, before, after);
+  co_return found;
+}
+
+ports::Task<core::Result<container::HostSurveys>> StorageModule::survey(
+    std::vector<container::NewDisk> disks) {
+  const container::StatePtr view = context_.service.view();
+  const Progress nodes = co_await progress();
+  std::map<std::string, container::SurveyRequest> requests;
+  std::set<std::string> addresses;
+  for (const container::NewDisk& disk : disks) {
+    CO_TRY_VOID(existing_node(*view, disk.node));
+    requests[disk.node].devices.push_back(disk.device);
+  }
+  for (const auto& [name, node] : nodes) {
+    const bool is_host = requests.contains(name) || view->ceph.members.contains(name);
+    if (node && is_host) addresses.insert(node->setup.address);
+  }
+  TaskGroup<std::string, core::Result<container::HostSurvey>> group(context_.logic);
+  for (auto& [name, request] : requests) {
+    request.peers.assign(addresses.begin(), addresses.end());
+    group.start(name, survey_node(*find_node_id(*view, name), request));
+  }
+  const auto results = co_await group.results();
+  container::HostSurveys surveys;
+  for (const auto& [name, result] : results) {
+    if (!result) {
+      co_return core::fail(core::Errc::conflict,
+                           fmt::format("cannot inspect node {}: {}", name, result.error().context));
+    }
+    surveys[name] = *result;
+  }
+  co_return surveys;
+}
+
+ports::Task<void> StorageModule::refresh_samples() {
+  const bool is_old = !report_ || context_.timers.now() > reported_at_ + kSampleAge;
+  if (context_.service.view()->ceph.exists() && is_old && !std::exchange(is_reporting_, true)) {
+    ports::spawn(context_.logic, update_report());
+  }
+  co_return;
+}
+
+std::vector<Sample> StorageModule::samples() const {
+  const container::StatePtr view = context_.service.view();
+  std::vector<Sample> samples;
+  if (!view->ceph.exists() || !report_) return samples;
+  const auto add = [&](const char* name, const char* help, auto value) {
+    samples.push_back(sample_of(std::string("clouduler_container_storage_") + name, help,
+                                Sample::Kind::gauge, static_cast<double>(value)));
+  };
+  using container::CephCondition;
+  const container::CephHealth health = assess(view->ceph, *report_ ? &**report_ : nullptr);
+  add("healthy", "1 if the storage keeps working when any one host fails, otherwise 0",
+      health.condition == CephCondition::healthy);
+  add("available", "1 if all data is known to be readable and writable, otherwise 0",
+      health.condition <= CephCondition::degraded);
+  if (!health.copies) return samples;
+  add("copies", "Current copies of the data that has the fewest", *health.copies);
+  add("rebuilt_ratio", "Progress of a rebuild; 1 if there is none",
+      health.rebuilt_percent.value_or(100) / 100.0);
+  add("fullest_disk_ratio", "Used share of the fullest disk; writes stop at 0.95",
+      health.fullest_percent / 100.0);
+  add("size_bytes", "Capacity of the storage, with all copies", health.capacity_bytes);
+  add("used_bytes", "Size of one copy of the data", health.used_bytes);
+  add("disks_down", "Disks whose OSD is down",
+      std::ranges::count((*report_)->osds, false, &container::CephOsd::is_up));
+  return samples;
+}
+
+}  // namespace drivers

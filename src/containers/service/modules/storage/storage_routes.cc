@@ -1,0 +1,247 @@
+#include "containers/service/modules/storage/storage_routes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "containers/model/placement/drives.h"
+#include "containers/model/storage/ceph_health.h"
+#include "containers/service/api/asked.h"
+#include "containers/service/api/names.h"
+#include "containers/service/modules/storage/storage_module.h"
+
+namespace drivers {
+namespace {
+
+using container::CephChange;
+using container::NewDisk;
+using core::Errc;
+using ChangeResult = core::Result<CephChange>;
+
+constexpr std::size_t kMaxDevicePathBytes = 512;
+
+tl::unexpected<core::Error> no_storage() {
+  return core::fail(Errc::conflict, "the cluster has no storage of its own",
+                    "set it up with `clouduler storage init`");
+}
+
+core::Result<std::string> required_text(const ApiJson& body, const char* name) {
+  TRY(auto text, text_in(body, name));
+  if (!text) return core::fail(Errc::invalid, fmt::format("the field '{}' is missing", name));
+  return std::move(*text);
+}
+
+core::Result<NewDisk> read_new_disk(const ApiJson& json) {
+  TRY(std::string node, required_text(json, "node"));
+  TRY(std::string device, required_text(json, "device"));
+  const auto is_control = [](unsigned char c) { return c < ' '; };
+  if (!device.starts_with('/') || device.size() > kMaxDevicePathBytes ||
+      std::ranges::any_of(device, is_control)) {
+    return core::fail(Errc::invalid,
+                      fmt::format("the device '{:.80}' of node {:.80} must be an absolute path of "
+                                  "at most {} bytes, such as /dev/sdb",
+                                  device, node, kMaxDevicePathBytes));
+  }
+  return NewDisk{std::move(node), std::move(device)};
+}
+
+core::Result<std::vector<NewDisk>> read_new_disks(const ApiJson& body) {
+  constexpr std::size_t kMaxDisks = container::kMaxCephHosts * container::kMaxDisksPerHost;
+  TRY_VOID(check_names(body, {"disks"}));
+  const ApiJson list = body.value("disks", ApiJson());
+  const auto is_object = [](const ApiJson& one) { return one.is_object(); };
+  if (!list.is_array() || list.empty() || list.size() > kMaxDisks ||
+      !std::all_of(list.begin(), list.end(), is_object)) {
+    return core::fail(
+        Errc::invalid,
+        fmt::format("'disks' must list 1 to {} objects with 'node' and 'device'", kMaxDisks));
+  }
+  std::vector<NewDisk> disks;
+  for (const ApiJson& one : list) {
+    TRY_VOID(check_names(one, {"node", "device"}));
+    TRY(disks.emplace_back(), read_new_disk(one));
+  }
+  return disks;
+}
+
+ports::Task<core::Result<container::CephReport>> report_for_check(StorageModule& storage) {
+  auto report = co_await storage.report();
+  if (report) co_return report;
+  co_return core::fail(
+      Errc::conflict,
+      fmt::format("cannot check the copies, because Ceph does not respond ({}); see `clouduler "
+                  "storage status`",
+                  report.error().context));
+}
+
+ports::Task<ChangeResult> plan_new_disks(ApiCall& call, bool is_init) {
+  StorageModule& storage = *call.options.modules.storage;
+  CO_TRY(const std::vector<NewDisk> disks, read_new_disks(call.body));
+  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks));
+  const container::StatePtr view = call.service.view();
+  if (!is_init) co_return plan_storage_add(view->ceph, disks, surveys, storage.context().random);
+  if (!view->ceph.exists() && view->drive_ids.contains(container::kCephDrive) &&
+      !is_drive_abandoned(*view, container::kCephDrive) &&
+      std::ranges::all_of(surveys, [](const auto& one) { return one.second.setup.fsid.empty(); })) {
+    co_return core::fail(
+        Errc::conflict,
+        fmt::format("the cluster knows other storage by the drive name {}", container::kCephDrive),
+        "remove that drive from all nodes, and its volumes with `clouduler volume rm --forget`");
+  }
+  co_return plan_storage_init(view->ceph, disks, surveys, storage.context().random);
+}
+
+ports::Task<ChangeResult> plan_disk_removal(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {"node", "disk"}));
+  CO_TRY(const std::string node, required_text(call.body, "node"));
+  CO_TRY(const auto disk, text_in(call.body, "disk"));
+  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
+  co_return plan_storage_remove(call.service.view()->ceph, report, node, disk.value_or(""));
+}
+
+ports::Task<ChangeResult> plan_disk_replacement(ApiCall& call) {
+  StorageModule& storage = *call.options.modules.storage;
+  CO_TRY_VOID(check_names(call.body, {"node", "device", "old"}));
+  CO_TRY(const NewDisk disk, read_new_disk(call.body));
+  CO_TRY(const auto old, text_in(call.body, "old"));
+  const std::vector<NewDisk> disks(1, disk);
+  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks));
+  CO_TRY(const auto report, co_await report_for_check(storage));
+  co_return plan_storage_replace(call.service.view()->ceph, report, old.value_or(""), disk, surveys,
+                                 storage.context().random);
+}
+
+ports::Task<ChangeResult> plan_ceph_restart(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {"node"}));
+  CO_TRY(const auto only, text_in(call.body, "node"));
+  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
+  const container::StatePtr view = call.service.view();
+  if (only) CO_TRY_VOID(existing_node(*view, *only));
+  container::Words nodes;
+  for (const auto& [id, node] : view->nodes) {
+    const bool has_daemons =
+        view->ceph.members.contains(node.name) || node.facts.drives.contains(container::kCephDrive);
+    if (only ? node.name != *only : !has_daemons) continue;
+    if (!node.is_reachable) {
+      co_return core::fail(Errc::conflict, fmt::format("node {} is unreachable", node.name),
+                           "bring it back before you restart the storage");
+    }
+    nodes.push_back(node.name);
+  }
+  co_return plan_storage_restart(view->ceph, report, nodes);
+}
+
+ChangeResult plan_forgetting(const container::CephRow& row) {
+  CephChange change;
+  change.row.version = row.version;
+  change.plan = {"stop managing and monitoring the Ceph cluster " + row.fsid,
+                 "leave Ceph, its data and the drive as they are"};
+  change.event = "an operator made the cluster forget its storage";
+  return change;
+}
+
+ports::Task<ChangeResult> plan_storage_change(ApiCall& call, StorageChange change) {
+  switch (change) {
+    case StorageChange::init: return plan_new_disks(call, true);
+    case StorageChange::add: return plan_new_disks(call, false);
+    case StorageChange::remove: return plan_disk_removal(call);
+    case StorageChange::replace: return plan_disk_replacement(call);
+    default: return plan_ceph_restart(call);
+  }
+}
+
+ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
+  const container::StatePtr view = call.service.view();
+  CO_TRY_VOID(view->cluster.require(container::feature::kOwnStorage));
+  if (kind != StorageChange::init && !view->ceph.exists()) co_return no_storage();
+  ChangeResult change = plan_forgetting(view->ceph);
+  if (kind == StorageChange::forget) {
+    CO_TRY_VOID(check_names(call.body, {}));
+  } else {
+    change = co_await plan_storage_change(call, kind);
+  }
+  if (!change) co_return tl::unexpected(change.error());
+  if (!is_dry && !change->plan.empty()) {
+    const container::SetCeph command{change->row, change->event, call.timers.wall_now()};
+    CO_TRY_VOID(co_await call.propose(command, "the storage"));
+  }
+  co_return ApiJson{{"plan", change->plan}, {"warnings", change->warnings}};
+}
+
+bool is_bucket_name(const std::string& name) {
+  return name.size() >= 3 && name.size() <= 63 && name.front() != '-' && name.back() != '-' &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+}
+
+/// Fails unless every reachable node that uses the storage has a gateway.
+core::Result<void> check_gateways(const StorageModule::Progress& nodes) {
+  for (const auto& [name, node] : nodes) {
+    if (!node || !node->setup.has_drive || node->setup.has_gateway) continue;
+    if (std::ranges::count(node->setup.missing, "radosgw") != 0) {
+      return core::fail(Errc::conflict, fmt::format("node {} lacks the S3 gateway", name),
+                        "run `apt-get install --no-install-recommends radosgw` there");
+    }
+    return core::fail(Errc::unavailable,
+                      fmt::format("the S3 gateway of node {} is starting{}{}", name,
+                                  node->problem.empty() ? "" : ": ", node->problem));
+  }
+  return {};
+}
+
+}  // namespace
+
+core::Result<ApiTask> change_storage(ApiCall& call, StorageChange change) {
+  TRY(const bool is_dry, call.parse_change());
+  return apply_storage_change(call, change, is_dry);
+}
+
+ApiTask create_storage_bucket(ApiCall& call) {
+  StorageModule& storage = *call.options.modules.storage;
+  CO_TRY_VOID(check_names(call.body, {"name"}));
+  CO_TRY(const std::string name, required_text(call.body, "name"));
+  if (!is_bucket_name(name)) {
+    co_return core::fail(Errc::invalid,
+                         fmt::format("the bucket name '{:.80}' must have 3 to 63 lowercase "
+                                     "letters, digits and inner hyphens",
+                                     name));
+  }
+  container::SetCeph command{call.service.view()->ceph, "an operator turned the S3 gateways on",
+                             call.timers.wall_now()};
+  if (command.row.stage != container::CephStage::ready) co_return no_storage();
+  if (command.row.gateways == container::CephGateways::off) {
+    command.row.gateways = container::CephGateways::requested;
+    CO_TRY_VOID(co_await call.service.propose(command));
+  }
+  const StorageModule::Progress nodes = co_await storage.progress();
+  CO_TRY_VOID(check_gateways(nodes));
+  const container::StatePtr view = call.service.view();
+  const auto node = find_node_id(*view, ceph_coordinator(*view));
+  if (!node) co_return core::fail(Errc::unavailable, "no host of the storage is reachable");
+  const StorageCall request{.kind = StorageCall::Kind::bucket, .bucket = name};
+  const auto keys = co_await call_storage<container::BucketKeys>(storage.context(), *node, request);
+  if (!keys) {  // The request can be repeated, whatever it did.
+    const Errc code = keys.error().code == Errc::unknown ? Errc::unavailable : keys.error().code;
+    co_return core::fail(code, keys.error().context);
+  }
+  co_return ApiJson{{"name", name},
+                    {"port", container::kCephGatewayPort},
+                    {"region", "us-east-1"},
+                    {"access_key", keys->access_key},
+                    {"secret_key", keys->secret_key}};
+}
+
+ports::Task<core::Result<std::string>> check_storage_without(ApiCall& call, std::string node) {
+  if (!call.service.view()->ceph.members.contains(node)) co_return std::string();
+  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
+  if (const std::string why = why_host_is_needed(report, node); !why.empty()) {
+    co_return core::fail(
+        Errc::conflict, fmt::format("the storage needs node {}: {}", node, why),
+        "wait until `clouduler storage status` is healthy, or add a disk on another node");
+  }
+  co_return fmt::format(
+      "the disks of node {0} are still part of the storage; run `clouduler storage remove {0}` "
+      "unless the machine joins again",
+      node);
+}
+
+}  // namespace drivers

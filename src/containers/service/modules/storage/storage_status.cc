@@ -1,0 +1,106 @@
+#include "containers/service/modules/storage/storage_status.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "containers/model/storage/ceph_health.h"
+#include "containers/service/modules/storage/storage_module.h"
+
+namespace drivers {
+namespace {
+
+using container::CephPhase;
+using container::CephReport;
+
+template <class Number>
+ApiJson number_or_null(const std::optional<Number>& number) {
+  return number ? ApiJson(*number) : ApiJson();
+}
+
+const char* part_state(CephPhase phase, const CephReport* report, bool is_up) {
+  if (phase != CephPhase::active) return phase == CephPhase::adding ? "adding" : "removing";
+  if (report == nullptr) return "unknown";
+  return is_up ? "up" : "down";
+}
+
+ApiJson ceph_disk_json(const container::CephDisk& disk, const CephReport* report) {
+  const container::CephOsd* osd = report ? find_osd(*report, disk.uuid) : nullptr;
+  const bool has_size = osd != nullptr && osd->total_bytes != 0;
+  return {{"device", disk.device},
+          {"osd", osd ? ApiJson(fmt::format("osd.{}", osd->id)) : ApiJson()},
+          {"state", part_state(disk.phase, report, osd != nullptr && osd->is_up)},
+          {"total_bytes", has_size ? ApiJson(osd->total_bytes) : ApiJson()},
+          {"used_bytes", has_size ? ApiJson(osd->used_bytes) : ApiJson()}};
+}
+
+ApiJson ceph_hosts_json(const container::CephRow& row, const CephReport* report) {
+  ApiJson hosts = ApiJson::array();
+  for (const auto& [node, member] : row.members) {
+    const std::string name = container::ceph_name(node);
+    const bool is_in_quorum = report != nullptr && std::ranges::count(report->quorum, name) != 0;
+    const char* server = "unknown";
+    if (report != nullptr) {
+      const bool stands_by = std::ranges::count(report->standby_metadata_servers, name) != 0;
+      server = report->active_metadata_server == name ? "active" : stands_by ? "standby" : "down";
+    }
+    ApiJson disks = ApiJson::array();
+    for (const auto& disk : member.disks) disks.push_back(ceph_disk_json(disk, report));
+    hosts.push_back({{"node", node},
+                     {"address", member.address},
+                     {"monitor", part_state(member.phase, report, is_in_quorum)},
+                     {"metadata_server", server},
+                     {"disks", std::move(disks)}});
+  }
+  return hosts;
+}
+
+ApiJson storage_json(const container::State& state, const core::Result<CephReport>& answer,
+                     const StorageModule::Progress& nodes) {
+  const container::CephRow& row = state.ceph;
+  const CephReport* report = answer ? &*answer : nullptr;
+  container::CephHealth health = assess(row, report);
+  // The first warning repeats the summary.
+  if (health.condition != container::CephCondition::healthy) {
+    health.warnings.erase(health.warnings.begin());
+  }
+  const bool is_ready = row.stage == container::CephStage::ready;
+  if (!answer && is_ready) health.warnings.push_back(answer.error().context);
+  ApiJson problems = ApiJson::array();
+  for (const auto& [name, node] : nodes) {
+    if (node && !node->problem.empty()) {
+      problems.push_back({{"node", name}, {"text", node->problem}});
+    }
+  }
+  const bool has_size = health.capacity_bytes != 0;
+  return {{"configured", true},
+          {"drive", container::kCephDrive},
+          {"fsid", row.fsid},
+          {"state", is_ready ? name_of(health.condition) : "initializing"},
+          {"summary", is_ready ? health.summary : "the storage is being set up"},
+          {"copies", number_or_null(health.copies)},
+          {"rebuilt_percent", number_or_null(health.rebuilt_percent)},
+          {"total_bytes", has_size ? ApiJson(health.capacity_bytes) : ApiJson()},
+          {"used_bytes", has_size ? ApiJson(health.used_bytes) : ApiJson()},
+          {"gateways", row.gateways == container::CephGateways::on},
+          {"hosts", ceph_hosts_json(row, report)},
+          {"pending", pending_ceph_work(state, report)},
+          {"problems", std::move(problems)},
+          {"warnings", health.warnings},
+          {"ceph_health", report ? report->health : container::Words()}};
+}
+
+}  // namespace
+
+ApiTask show_storage(ApiCall& call) {
+  const container::StatePtr view = call.service.view();
+  if (!view->ceph.exists()) co_return ApiJson{{"configured", false}};
+  StorageModule& storage = *call.options.modules.storage;
+  // Reports would only slow the setup down until there is a file system to report on.
+  core::Result<CephReport> report = core::fail(core::Errc::unavailable, "Ceph is starting");
+  if (view->ceph.stage >= container::CephStage::has_file_system) report = co_await storage.report();
+  const StorageModule::Progress nodes = co_await storage.progress();
+  co_return storage_json(*view, report, nodes);
+}
+
+}  // namespace drivers
