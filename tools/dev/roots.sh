@@ -125,6 +125,6 @@ need_storage_root() {
   cp -a "build/tools/roots/$1" "$dir.making"
   DEBIAN_FRONTEND=noninteractive chroot "$dir.making" \
     sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@" && apt-get clean' sh \
-    curl "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}" >/dev/null 2>&1 || die "cannot install Ceph in $dir"
+    curl git "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}" >/dev/null 2>&1 || die "cannot install Ceph in $dir"
   mv "$dir.making" "$dir"
 }

@@ -179,10 +179,11 @@ fuzzers() {
 OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the part `stores` installs them.
 APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
 CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
+STORAGE=tests/containers/scenario/storage  # Only the parts `storage-*` make its roots.
 PARITY=tests/containers/scenario/parity
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
 LONG_PARTS=(crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
-  network drives volumes install clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
+  network drives storage-debian-{12,13} volumes install clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
@@ -193,7 +194,8 @@ scenario_group() {
       parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
         --ignore=tests/main/scenario/{install,arm64}_test.py ;;
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
-    containers) parallel_scenarios "$1" tests/containers -m "$marks" -k "not all_projects" "${CEPH[@]/#/--ignore=}" ;;
+    containers) parallel_scenarios "$1" tests/containers -m "$marks" -k "not all_projects" "${CEPH[@]/#/--ignore=}" \
+      --ignore-glob="$STORAGE/*_on_ceph_test.py" ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
     librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
   esac
@@ -252,6 +254,7 @@ long_part() {
       ;;
     volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/volumes -m long ;;
     drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
+    storage-*) need_storage_root "${1#storage-}"; make_packages; scenarios release $STORAGE -m long -k "${1#storage-}" ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
     parity-debian-12) scenarios release $PARITY -m long ;;

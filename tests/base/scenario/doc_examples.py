@@ -4,14 +4,14 @@
     <!-- test on HOST -->       a block of commands for a machine with Docker
     <!-- prints -->             the output of the previous block; `...` matches any text, on a line of its own any lines
     <!-- eventually prints -->  the same, for commands that the reader repeats until the output appears
-    <!-- power off HOST -->     happens before the next block
+    <!-- power off HOST -->     happens before the next block, as does `power on`
 """
 import dataclasses
 import re
 
 from conftest import ROOT
 
-MARK = re.compile(r"<!-- (test|prints|eventually prints|power off)(?: on)?(?: (\w+))? -->\n(?:```\w+\n(.*?)```)?", re.S)
+MARK = re.compile(r"<!-- (test|prints|eventually prints|power off|power on)(?: on)?(?: (\w+))? -->\n(?:```\w+\n(.*?)```)?", re.S)
 
 
 @dataclasses.dataclass
@@ -19,6 +19,7 @@ class Step:
     commands: str
     host: str
     power_off: str = ""
+    power_on: str = ""
     expected: str | None = None
     is_repeated: bool = False
 
@@ -36,15 +37,15 @@ class Step:
 
 
 def steps(page):
-    found, power_off = [], ""
+    found, power = [], {}
     for kind, host, block in MARK.findall((ROOT / page).read_text()):
-        if kind == "power off":
-            power_off = host
+        if kind.startswith("power"):
+            power[kind.replace(" ", "_")] = host
             continue
         assert block, f"{page}: no block follows <!-- {kind} -->"
         if kind == "test":
-            found.append(Step(block, host, power_off))
-            power_off = ""
+            found.append(Step(block, host, **power))
+            power = {}
         else:
             found[-1].expected, found[-1].is_repeated = block, kind != "prints"
     return found

@@ -100,7 +100,7 @@ enter_root() {
     install -D "$0" "$root$0"
     # The system's own units would configure the kernel, which all hosts share with the machine.
     find "$root/etc/systemd/system" "$root/usr/lib/systemd/system" -mindepth 1 -maxdepth 1 \
-      ! -name dbus.socket ! -name dbus.service ! -name 'clouduler*' -exec rm -r {} +
+      ! -name dbus.socket ! -name dbus.service ! -name 'clouduler*' ! -name 'ceph*' -exec rm -r {} +
   fi
   for folder in /dev /proc /sys /run; do mount --rbind $folder "$root$folder"; done
   mkdir -p "$root$temporary" "$root/machine"

@@ -12,7 +12,7 @@ POSTGRES_IMAGE = "test/postgres"
 # Stands in for the entrypoint of the official image, with the same variables.
 POSTGRES_ENTRYPOINT = """\
 if [ ! -s "$PGDATA/PG_VERSION" ]; then
-  initdb --username=postgres --auth=scram-sha-256 --pwfile="$POSTGRES_PASSWORD_FILE" --no-locale
+  initdb --username=postgres --auth="${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" --pwfile="$POSTGRES_PASSWORD_FILE" --no-locale
   echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
   if [ -n "${POSTGRES_DB:-}" ]; then echo "CREATE DATABASE $POSTGRES_DB" | postgres --single postgres; fi
 fi
@@ -44,7 +44,7 @@ def image(hosts, folder, name, *changes):
 
 def import_postgres(hosts, folder, *changes):
     with image(hosts, folder, POSTGRES_IMAGE, "USER 999:999", f"ENV PATH={PROGRAMS}:/bin", 'CMD ["sh", "-e", "/start"]', *changes) as root:
-        for file in ("initdb", "postgres", "pg_isready", "../lib/plpgsql.so", "../lib/dict_snowball.so"):
+        for file in ("initdb", "postgres", "pg_isready", "psql", "../lib/plpgsql.so", "../lib/dict_snowball.so"):
             copy_with_libraries((PROGRAMS / file).resolve(), root)
         for path in (f"usr/share/postgresql/{PROGRAMS.parent.name}", "usr/share/zoneinfo"):
             shutil.copytree(f"/{path}", root / path, symlinks=True)

@@ -64,13 +64,20 @@ class FreshSystem:
 
 
 @contextlib.contextmanager
+def mirror_proxy(network, root):
+    """Yields the URL of a proxy through which the network's hosts reach the mirror of that root."""
+    with http.server.ThreadingHTTPServer((f"{network.prefix}.1", 0), MirrorProxy) as proxy:
+        proxy.mirror = re.findall(r"https?://\S+", (root / "etc/apt/sources.list").read_text())[0].rstrip("/") + "/"
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        try:
+            yield "http://{}:{}".format(*proxy.server_address)
+        finally:
+            proxy.shutdown()
+
+
+@contextlib.contextmanager
 def fresh_system(name):
     root = ROOTS / name
     assert root.is_dir(), "./dev test long install makes the roots"
-    with contextlib.ExitStack() as stack:
-        network = stack.enter_context(contextlib.closing(Network()))
-        proxy = stack.enter_context(http.server.ThreadingHTTPServer((f"{network.prefix}.1", 0), MirrorProxy))
-        proxy.mirror = re.findall(r"https?://\S+", (root / "etc/apt/sources.list").read_text())[0].rstrip("/") + "/"
-        threading.Thread(target=proxy.serve_forever, daemon=True).start()
-        stack.callback(proxy.shutdown)
-        yield FreshSystem(network.host("a", root=root), "http://{}:{}".format(*proxy.server_address))
+    with contextlib.closing(Network()) as network, mirror_proxy(network, root) as proxy:
+        yield FreshSystem(network.host("a", root=root), proxy)
