@@ -64,6 +64,30 @@ TEST_F(ContainerGuardTest, AWriterThatRunsOutsideOfItsCgroupIsStoppedAndNoneFoll
   EXPECT_THAT(problem(2), HasSubstr("outside the guard's cgroups"));
 }
 
+// Q07. Docker lists a container as running for a moment after it has exited.
+TEST_F(ContainerGuardTest, AContainerThatKeepsExitingAtOnceDoesNotStopTheWritersOfItsNode) {
+  start_all();
+  deploy_writer();
+  SimMachine& machine = host(2).machine();
+  machine.images.insert("crashes");
+  machine.programs["crashes"].ends_after = milliseconds(0);
+  machine.programs["crashes"].exit_code = 1;
+  machine.on_started = [&, check = machine.on_started](const SimMachine::Span& span) {
+    check(span);
+    machine.hides_exits = true;
+    world_.at(world_.now() + seconds(1), [&] { machine.hides_exits = false; });
+  };
+  container::StackSpec stack;
+  stack.has_compose_defaults = true;
+  container::ServiceSpec& service = stack.services["crashes"];
+  service.name = service.image = "crashes";
+  service.is_global = true;
+  service.restart.when = container::RestartWhen::always;
+  propose(container::DeployStack{.name = "other", .spec = stack, .source = {}, .variables = {}});
+  EXPECT_FALSE(wait([&] { return !facts(2).has_guard; }));
+  EXPECT_GT(machine.spans().size(), 4U);
+}
+
 // Q07, Q09.
 TEST_F(ContainerGuardTest, AKillOfAnEmptyCgroupConfirmsNothingOfWhatRunsOutsideOfIt) {
   start_all();

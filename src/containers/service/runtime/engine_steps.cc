@@ -255,6 +255,11 @@ Task<void> EngineSteps::renew_graces() {
 
 Task<Result<void>> EngineSteps::act(container::StartContainer step) {
   if (!step.rerun.empty()) co_await save_log(step.run, step.id);
+  // A container that exits at once is listed as running while its cgroup is empty. Such moments of
+  // several runs must not add up to a container that runs outside its cgroup.
+  if (const auto known = guarded_.find(step.rerun); known != guarded_.end()) {
+    known->second.astray_since.reset();
+  }
   const auto started = co_await ports_.engine.start(step.id);
   if (step.rerun.empty()) co_return started;
   endings_.forget(step.id);
