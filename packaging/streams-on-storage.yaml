@@ -2,7 +2,7 @@
 # `clouduler storage deploy-streams` copies this file to compose.yaml, and writes .env and the secret files next to it.
 # docs/how-to/streams-on-containers.md describes the variables.
 
-x-clouduler: {compose_defaults: true, swarm: false}
+x-clouduler: {compose_defaults: true}
 
 x-program: &program
   image: ${STREAMS_IMAGE:?run clouduler storage deploy-streams}
@@ -58,6 +58,8 @@ services:
       CLOUDULER_TLS_KEY: /run/secrets/tls-key
       CLOUDULER_TLS_CA: /run/secrets/tls-ca
       CLOUDULER_BOOTSTRAP_TOKEN_FILE: /run/secrets/admin-token
+      # A request to the gateway costs no money, so the interval can be shorter than the default of 50 ms.
+      CLOUDULER_WAL_FLUSH_MS: ${STREAMS_WAL_FLUSH_MS:-10}
       CLOUDULER_HEARTBEAT_INTERVAL_SEC: "2"
       CLOUDULER_NODE_TIMEOUT_SEC: "10"
       CLOUDULER_LEASE_TTL_SEC: "6"
@@ -91,7 +93,8 @@ services:
     user: "0:0"
     secrets: [postgres-password, s3-secret-key]
     environment: *stores
-    volumes: ["${STREAMS_BACKUPS:-drive:${STREAMS_DRIVE}/${COMPOSE_PROJECT_NAME}/backups}:/backups:ro"]
+    volumes: ["${STREAMS_BACKUP:-drive:${STREAMS_DRIVE}/${COMPOSE_PROJECT_NAME}/backup}:/backup:ro"]
+    restart: "no"
     deploy: {replicas: 0}
 
   postgres:

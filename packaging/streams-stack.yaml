@@ -1,6 +1,7 @@
 # A stream cluster as a stack for `clouduler stack deploy`: three stream nodes, PostgreSQL and an S3 server.
 # It needs three machines on the cluster network, and a replicated drive that is mounted with the option `sync`.
-# docs/how-to/streams-on-containers.md describes the variables and the secret files.
+# docs/how-to/streams-earlier-stack.md describes the variables and the secret files.
+# For a new cluster, use `clouduler storage deploy-streams` instead: versitygw does not sync its writes.
 
 x-stream: &stream
   image: ${STREAMS_IMAGE:-clouduler}

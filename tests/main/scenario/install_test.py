@@ -78,6 +78,7 @@ def test_the_deb_gives_both_services_without_editing_a_file(system):
     assert system.sh("pgrep clouduler || true") == ""
     assert "not found" not in system.sh("ldd /usr/bin/clouduler")
     system.sh("test -s /usr/share/doc/clouduler/examples/streams-stack.yaml")
+    system.sh("test -s /usr/share/doc/clouduler/examples/streams-on-storage.yaml")
     assert "--meta-url" in system.sh("zcat /usr/share/man/man1/clouduler.1.gz").replace("\\-", "-")
     assert system.sh("source /usr/share/bash-completion/completions/clouduler; COMP_WORDS=(clouduler doc) COMP_CWORD=1; "
                      "_clouduler; echo $COMPREPLY") == "doctor\n"

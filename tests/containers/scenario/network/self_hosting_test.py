@@ -1,8 +1,6 @@
 """packaging/streams-stack.yaml, deployed as its how-to describes, keeps every acknowledged record when machines lose power."""
-import json
 import re
 import shutil
-import signal
 import subprocess
 
 import pytest
@@ -12,13 +10,12 @@ from docker_host import run
 from network_lab import network_cluster
 from program_images import POSTGRES_IMAGE, copy_with_libraries, image, import_postgres
 from s3_server import PROGRAM as VERSITYGW
+from stream_verifier import RECOVERY_SEC, Verifier
 
-from conftest import BINARY, ROOT, complete_lines, wait_for
+from conftest import BINARY, ROOT, wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.load, pytest.mark.timeout(1500)]
 STACK = ROOT / "packaging/streams-stack.yaml"
-STREAMS = 6
-RECOVERY_SEC = 180
 ROUTINE_LOG_LINES = r" audit: |log_pkey|DETAIL:|STATEMENT:"
 
 
@@ -32,41 +29,6 @@ def import_images(hosts, folder):
         copy_with_libraries(VERSITYGW, root, "/usr/bin/versitygw")
     import_postgres(hosts, folder)
     return {"STREAMS_IMAGE": "test/clouduler", "S3_IMAGE": "test/s3", "POSTGRES_IMAGE": POSTGRES_IMAGE}
-
-
-class Verifier:
-    """`clouduler verify` on a machine outside the cluster, over TLS and with an access token."""
-
-    def __init__(self, folder, name, *flags):
-        self.name, self.journal, self.log = name, folder / f"{name}.journal", folder / f"{name}.log"
-        with self.log.open("wb") as log:
-            self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig=KILL", BINARY, "verify", "--json", "--tls-ca=ca.pem", "--token-file=app.token", "--duration=3600",
-                 f"--timeout={RECOVERY_SEC}", f"--streams={STREAMS}", "--writers=4", "--rate=5", f"--journal={self.journal}", *flags],
-                cwd=folder, stdout=subprocess.PIPE, stderr=log, text=True)
-
-    def lines(self):
-        """The journal's complete lines, without their checksums."""
-        return [line.split()[1:] for line in complete_lines(self.journal)]
-
-    def wait_for_writes(self):
-        """Waits until each stream or partition has acknowledged a new append."""
-        start = len(self.lines())
-
-        def all_are_written():
-            assert self.process.poll() is None, f"{self.name} ended: {self.process.stdout.read()}{self.log.read_text()[-2000:]}"
-            lines = self.lines()[start:]
-            sent = {tuple(line[1:3]): line[3] for line in lines if line[0] == "send"}
-            streams = {sent.get(tuple(line[1:3])) for line in lines if line[0] == "ack"}
-            partitions = {line[1] for line in lines if line[0] == "acknowledged"}
-            return len((streams | partitions) - {None}) == STREAMS
-        wait_for(f"appends to all streams over {self.name}", all_are_written, RECOVERY_SEC)
-
-    def report(self):
-        self.process.send_signal(signal.SIGINT)
-        output = self.process.communicate(timeout=2 * RECOVERY_SEC)[0]
-        assert self.process.returncode == 0, output + self.log.read_text()[-2000:]
-        return json.loads(output)
 
 
 class StreamCluster:
@@ -86,7 +48,7 @@ class StreamCluster:
         # `token create` would address the container cluster if CLOUDULER_API were set for it.
         shell = f"""cd {self.folder}
             clouduler() {{ if [ "$1" = stack ]; then {BINARY} "$@" --api {first.url} --timeout 240; else {BINARY} "$@"; fi; }}\n"""
-        printed = run_in_one_shell(container_steps("docs/how-to/streams-on-containers.md"),
+        printed = run_in_one_shell(container_steps("docs/how-to/streams-earlier-stack.md"),
                                    lambda script: first.host.run("bash", "-euo", "pipefail", "-c", shell + script))
         assert "hello" in printed.splitlines()
 

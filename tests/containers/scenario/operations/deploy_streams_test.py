@@ -1,0 +1,174 @@
+"""`storage deploy-streams` against a mock of the container API: its project directory, its refusals and its stack file."""
+import http.server
+import json
+import os
+import subprocess
+import threading
+
+import pytest
+
+from conftest import BINARY, ROOT
+
+SECRETS = ("postgres-password", "admin.token", "s3-secret-key", "key.pem", "ca-key.pem", ".env")
+DATABASE = {"name": "drive:ceph/streams/database", "drive": "ceph", "path": "streams/database", "phase": "present"}
+
+
+class MockApi(http.server.BaseHTTPRequestHandler):
+    def respond(self):
+        cluster = self.server.cluster
+        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
+        status, response = 200, cluster.responses.get(self.path)
+        if self.command == "PUT":
+            cluster.deploys.append(body)
+            cluster.responses[self.path] = {"compose": body["compose"]}
+            cluster.responses["/v1/volumes"] = {"volumes": [DATABASE]}
+            response = {"stopped": True}  # The command then waits for no instance.
+        elif self.command == "POST" and cluster.gateway_delays > 0:
+            cluster.gateway_delays -= 1
+            status, response = 503, {"error": "unavailable", "message": "the gateways are starting"}
+        elif response is None:
+            status, response = 404, {"error": "not_found", "message": "not found"}
+        text = json.dumps(response).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text)
+
+    do_GET = do_PUT = do_POST = respond
+
+    def log_message(self, *_):
+        pass
+
+
+class Cluster:
+    def __init__(self, folder, port):
+        self.folder, self.directory, self.deploys, self.gateway_delays = folder, folder / "streams", [], 0
+        self.nodes = [{"id": number, "name": name, "address": f"192.0.2.{number}:8421"} for number, name in enumerate("abc", 1)]
+        self.bucket = {"name": "streams", "port": 7480, "region": "default", "access_key": "ACCESS", "secret_key": "s3/secret"}
+        self.responses = {"/v1/storage": {"configured": True, "drive": "ceph"}, "/v1/network": {"enabled": True},
+                          "/v1/nodes": {"nodes": self.nodes}, "/v1/volumes": {"volumes": []}, "/v1/storage/buckets": self.bucket}
+        docker = folder / "bin/docker"
+        docker.parent.mkdir()
+        docker.write_text("#!/bin/sh\necho No such image >&2; exit 1\n")
+        docker.chmod(0o755)
+        self.env = os.environ | {"CLOUDULER_API": f"http://127.0.0.1:{port}", "PATH": f"{docker.parent}:{os.environ['PATH']}"}
+
+    def run(self, *words, status=0, cwd=None):
+        done = subprocess.run([BINARY, *words], cwd=cwd or self.folder, env=self.env, capture_output=True, text=True, umask=0o022)
+        assert done.returncode == status, done.stderr
+        return done.stdout + done.stderr
+
+    def deploy(self, *words, status=0):
+        return self.run("storage", "deploy-streams", "--image=test/node", *words, status=status)
+
+    def files(self):
+        return {file.name: file.read_text() for file in self.directory.iterdir()}
+
+    def is_certified(self, option, host):
+        command = ["openssl", "verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", "ca.pem", option, host, "cert.pem"]
+        return subprocess.run(command, cwd=self.directory, capture_output=True).returncode == 0
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), MockApi) as server:
+        server.cluster = Cluster(tmp_path, server.server_port)
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield server.cluster
+        server.shutdown()
+
+
+def test_the_command_leaves_a_project_that_a_plain_deploy_repeats(cluster):
+    cluster.gateway_delays = 1
+    printed = cluster.deploy("--advertise=c=c.example")
+    assert "the gateways are starting" in printed and "192.0.2.1:9092,192.0.2.2:9092,c.example:9092" in printed
+    files = cluster.files()
+    assert files["compose.yaml"].startswith((ROOT / "packaging/streams-on-storage.yaml").read_text())
+    for name in SECRETS:
+        assert (cluster.directory / name).stat().st_mode & 0o777 == 0o600
+        assert files[name].strip() not in printed
+    assert cluster.is_certified("-verify_ip", "192.0.2.2") and cluster.is_certified("-verify_hostname", "c.example")
+    assert not cluster.is_certified("-verify_ip", "192.0.2.3")
+    cluster.run("stack", "deploy", "streams", cwd=cluster.directory)
+    assert cluster.deploys[1] == cluster.deploys[0]
+
+
+def test_a_later_run_keeps_secrets_and_edits_and_certifies_a_new_node(cluster):
+    cluster.deploy("--wal=postgres")
+    for name in ("compose.yaml", ".env"):
+        with (cluster.directory / name).open("a") as file:
+            file.write("# edited\n")
+    before = cluster.files()
+    cluster.deploy()
+    assert cluster.files() == before
+    cluster.nodes[2] = {"id": 4, "name": "d", "address": "192.0.2.4:8421"}
+    cluster.deploy()
+    assert {name for name, text in cluster.files().items() if text != before[name]} == {".env", "client.env", "cert.pem"}
+    assert cluster.is_certified("-verify_ip", "192.0.2.4")
+
+
+def test_a_run_that_was_interrupted_after_any_file_is_completed(cluster):
+    order = ("postgres-password", "admin.token", "ca-key.pem", "ca.pem", "key.pem", "cert.pem", "s3-secret-key", ".env", "compose.yaml")
+    cluster.deploy()
+    password = cluster.files()["postgres-password"]
+    for count in range(1, len(order)):
+        for name in order[count:]:
+            (cluster.directory / name).unlink()
+        cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": {"volumes": []}}
+        cluster.deploy()
+        assert cluster.files()["postgres-password"] == password and cluster.is_certified("-verify_ip", "192.0.2.1")
+
+
+def test_another_directory_does_not_replace_the_secrets_of_a_stack_or_its_database(cluster):
+    cluster.deploy()
+    assert "stack streams exists, but other does not have" in cluster.deploy("--directory=other", status=1)
+    cluster.responses["/v1/stacks/streams"] = None
+    assert "the database of the removed stack streams exists" in cluster.deploy("--directory=other", status=1)
+    assert len(cluster.deploys) == 1 and not (cluster.folder / "other").exists()
+
+
+def test_after_a_restore_on_new_storage_the_command_names_the_steps(cluster):
+    cluster.deploy()
+    before = cluster.files()
+    cluster.bucket |= {"access_key": "NEW", "secret_key": "new"}
+    assert "a volume backup does not contain the bucket" in cluster.deploy(status=1)
+    cluster.responses["/v1/volumes"] = {"volumes": [DATABASE | {"phase": "missing"}]}
+    assert "volume rm drive:ceph/streams/database --forget" in cluster.deploy(status=1)
+    assert cluster.files() == before
+    cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": {"volumes": []}}
+    assert "No stream node runs" in cluster.deploy("--replicas=0")
+    assert {name for name, text in cluster.files().items() if text != before[name]} == {".env", "s3-secret-key"}
+
+
+def test_a_certificate_without_its_ca_key_is_kept_while_it_names_all_nodes(cluster):
+    cluster.deploy()
+    (cluster.directory / "ca-key.pem").unlink()
+    before = cluster.files()
+    cluster.deploy()
+    assert "cert.pem does not name a.example" in cluster.deploy("--advertise=a=a.example", status=1)
+    assert cluster.files() == before
+
+
+@pytest.mark.parametrize(("word", "text"), [
+    ("My_Streams", "it also names the bucket"), ("--wal=disk", "must be s3 or postgres"), ("--replicas=4", "the cluster has 3"),
+    ("--advertise=a=a.example:9092", "without a port"), ("--advertise=x=x.example", "has no node x"),
+    ("--postgres-image=a\nB=c", "must be the name of an image"), ("--timeout=soon", "must be a duration")])
+def test_an_invalid_argument_changes_nothing(cluster, word, text):
+    assert text in cluster.deploy(word, status=2)
+    assert not cluster.deploys and not cluster.directory.exists()
+
+
+@pytest.mark.parametrize(("path", "response", "text"), [
+    ("/v1/storage", {"configured": False}, "run `clouduler storage init`"), ("/v1/storage", None, "run `clouduler storage init`"),
+    ("/v1/network", {"enabled": False}, "needs the cluster network"),
+    ("/v1/stacks/streams", {"compose": (ROOT / "packaging/streams-stack.yaml").read_text()}, "this command did not create it")],
+    ids=["no storage", "earlier release", "no network", "earlier stack"])
+def test_an_unsuitable_cluster_is_left_alone(cluster, path, response, text):
+    cluster.responses[path] = response
+    assert text in cluster.deploy(status=1)
+    assert not cluster.deploys and not cluster.directory.exists()
+
+
+def test_the_wait_for_the_gateways_ends_with_the_timeout(cluster):
+    cluster.gateway_delays = 100
+    assert "--timeout expired before bucket streams was ready: the gateways are starting" in cluster.deploy("--timeout=1ms", status=1)

@@ -1,0 +1,85 @@
+"""The procedures of docs/how-to/streams-on-containers.md, on the storage of `clouduler storage init`."""
+import re
+import shutil
+
+import pytest
+from doc_examples import container_steps, run_in_one_shell
+from self_hosting_test import STACK, import_images
+from storage_lab import INIT_STORAGE, storage_lab
+from streams_on_storage import DATABASE, StreamStack
+
+from conftest import ROOT
+
+pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
+GUIDE = "docs/how-to/streams-on-containers.md"
+
+
+def guide_block(text):
+    """The block of commands that contains this text."""
+    block, = (block for block in re.findall(r"```sh\n(.*?)```", (ROOT / GUIDE).read_text(), re.S) if text in block)
+    return block
+
+
+def reads_hello(stack):
+    return "hello" in stack.client("stream read orders").splitlines()
+
+
+def containers(stack):
+    return {one["container"] for one in stack.lab.first.json("stack ps streams")["instances"]}
+
+
+def lose_the_directory(stack):
+    before = containers(stack)
+    shutil.rmtree(stack.directory)
+    assert "does not have its files" in stack.shell("! clouduler storage deploy-streams 2>&1")
+    stack.shell(guide_block("/run/secrets"))
+    stack.deploy()
+    stack.shell("cd streams; clouduler stack deploy streams")
+    assert containers(stack) == before
+
+
+def stop_one_gateway(stack):
+    def fenced():
+        return [node["address"] for node in lab.wait("the admin API", stack.nodes) if node["fenced"]]
+    lab, host = stack.lab, stack.lab.hosts["c"]
+    with stack.verified() as verification:
+        host.sh("systemctl stop ceph-radosgw@rgw.c")
+        assert lab.wait("a stream node to leave", fenced) == [f"https://{host.address}:4437"]
+        verification.wait_for_writes()
+        host.sh("systemctl start ceph-radosgw@rgw.c")
+        lab.wait("the stream node to rejoin", lambda: not fenced())
+
+
+def lose_the_database(stack):
+    stack.shell(f"""cd streams
+        STREAMS_REPLICAS=0 clouduler stack deploy streams --new-volume {DATABASE}
+        clouduler service run streams.admin -- admin recover --yes
+        clouduler stack deploy streams""")
+
+
+def test_the_stack_survives_the_loss_of_its_directory_a_gateway_and_its_database(tmp_path):
+    with storage_lab("debian-13", tmp_path) as lab:
+        lab.follow(INIT_STORAGE)
+        stack = StreamStack(lab)
+        assert "hello" in run_in_one_shell(container_steps(GUIDE), stack.shell).splitlines()
+        lose_the_directory(stack)
+        stop_one_gateway(stack)
+        lose_the_database(stack)
+        assert reads_hello(stack)
+
+
+def test_streams_and_tokens_move_from_the_earlier_stack(tmp_path):
+    with storage_lab("debian-12", tmp_path) as lab:
+        lab.follow(INIT_STORAGE)
+        stack, earlier = StreamStack(lab), lab.nas / "earlier"
+        earlier.mkdir()
+        variables = import_images([lab.first.host], tmp_path) | {"STREAMS_HOST": lab.first.address, "STREAMS_DRIVE": "ceph"}
+        (earlier / ".env").write_text("".join(f"{name}={value}\n" for name, value in variables.items()))
+        shutil.copy(STACK, earlier)
+        run_in_one_shell(container_steps("docs/how-to/streams-earlier-stack.md"),
+                         lambda script: stack.shell(f"cd earlier; export CLOUDULER_SEND_IMAGES=true\n{script}"))
+        assert "this command did not create it" in stack.shell("! clouduler storage deploy-streams 2>&1")
+        stack.shell("cd earlier\n" + guide_block("STREAMS_HOST"))
+        stack.restore()
+        assert "hello" in stack.shell(". streams/client.env; clouduler stream read orders --token-file earlier/app.token").splitlines()
+        stack.client("fsck --online")
