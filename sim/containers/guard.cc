@@ -9,12 +9,20 @@ using core::Result;
 using ports::Task;
 
 void SimGuardProcess::start() {
+  if (!is_running_) freezes_.reset();
   is_running_ = true;
   look();
 }
 
 void SimGuardProcess::power_off() {
   *board_ = guard::Board{};
+  freezes_.reset();
+}
+
+bool SimGuardProcess::is_frozen(std::string_view run) {
+  if (!freezes_) return false;
+  if (is_running_) freezes_->pass(world_.now(), [](std::string_view) {});
+  return freezes_->is_frozen(run);
 }
 
 void SimGuardProcess::look() {
@@ -87,9 +95,27 @@ Task<Result<std::vector<ports::FenceGuard::Watched>>> SimGuard::list() {
     one.cgroup_parent = SimGuardProcess::parent_of(run.run());
     one.is_populated = process_.machine_.is_populated(one.cgroup_parent);
     one.is_killed = run.is_doomed != 0;
+    one.is_recovering =
+        process_.is_frozen(one.run) ||
+        (process_.freezes_ && process_.freezes_->is_recovering(one.run, world_.now()));
     all.push_back(std::move(one));
   });
   co_return all;
+}
+
+Task<Result<void>> SimGuard::freeze(std::string run, core::Time until, core::Time recovery) {
+  CO_TRY_VOID(co_await reach());
+  const guard::Watched* entry = process_.board_->find(run);
+  if (entry == nullptr) co_return guard::result_of(guard::Verdict::not_found, run);
+  if (entry->is_doomed != 0) co_return guard::result_of(guard::Verdict::killed, run);
+  if (!process_.freezes_) process_.freezes_ = std::make_unique<guard::Freezes>();
+  co_return guard::result_of(process_.freezes_->freeze(run, until, recovery, world_.now()), run);
+}
+
+Task<Result<void>> SimGuard::thaw(std::string run) {
+  CO_TRY_VOID(co_await reach());
+  if (!process_.is_frozen(run)) co_return guard::result_of(guard::Verdict::past, run);
+  co_return guard::result_of(process_.freezes_->thaw(run, world_.now()), run);
 }
 
 std::optional<core::Time> SimGuard::deadline() const {

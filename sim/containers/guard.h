@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "containers/guard/board.h"
+#include "containers/guard/freezes.h"
 #include "containers/ports/fence_guard.h"
 #include "sim/base/world.h"
 #include "sim/containers/machine.h"
@@ -30,6 +31,9 @@ class SimGuardProcess {
   bool is_running() const { return is_running_; }
   const guard::Board& board() const { return *board_; }
 
+  /// Whether the run is frozen now. A test's writers must ask, because the machine does not.
+  bool is_frozen(std::string_view run);
+
  private:
   friend class SimGuard;
 
@@ -40,6 +44,7 @@ class SimGuardProcess {
   SimWorld& world_;
   SimMachine& machine_;
   std::unique_ptr<guard::Board> board_ = std::make_unique<guard::Board>();
+  std::unique_ptr<guard::Freezes> freezes_;  // Null until the first freeze of this process.
   core::Time wakes_at_ = core::Time::max();
   bool is_running_ = true;
 };
@@ -54,6 +59,9 @@ class SimGuard final : public ports::FenceGuard {
   ports::Task<core::Result<void>> kill(std::string run) override;
   ports::Task<core::Result<void>> renew(core::Time deadline, bool opens) override;
   ports::Task<core::Result<std::vector<Watched>>> list() override;
+  ports::Task<core::Result<void>> freeze(std::string run, core::Time until,
+                                         core::Time recovery) override;
+  ports::Task<core::Result<void>> thaw(std::string run) override;
   std::optional<core::Time> deadline() const override;
 
  private:

@@ -2,6 +2,7 @@
 
 #include "base/cli/client/token_commands.h"
 #include "base/cli/command.h"
+#include "containers/cli/volumes/backup_commands.h"
 #include "containers/cli/volumes/move_commands.h"
 #include "main/command_line.h"
 #include "main/openapi_command.h"
@@ -46,7 +47,7 @@ const std::vector<GroupSpec>& groups() {
       {"instance", "Inspect and move instances, and run commands in them",
        "  # List the instances of all stacks\n"
        "  clouduler instance ls\n"},
-      {"volume", "List, move, export, import and remove volumes",
+      {"volume", "List, move, back up, restore and remove volumes",
        "  # List the volumes on all nodes\n"
        "  clouduler volume ls\n"},
       {"drive", "Inspect the drives of a container cluster",
@@ -102,8 +103,9 @@ std::vector<CommandSpec> all_commands() {
        service_scale_command(), cluster_rebalance_command()});
   for (const auto list :
        {run_commands, exec_commands, log_commands, stats_commands, volume_commands,
-        volume_move_commands, volume_archive_commands, drive_commands, storage_commands,
-        registry_commands, network_commands, file_commands, backup_commands, settings_commands})
+        volume_move_commands, volume_archive_commands, volume_backup_commands,
+        volume_policy_commands, drive_commands, storage_commands, registry_commands,
+        network_commands, file_commands, backup_commands, settings_commands})
     add(list());
   add({deploy_streams_command()});
   add({doctor_command(), openapi_command(), completion_command()});

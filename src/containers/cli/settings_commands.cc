@@ -24,7 +24,9 @@ std::string group_text(const std::string& group, const ApiJson& settings) {
 std::string settings_text(const ApiJson& answer) {
   const ApiJson network = answer.value("network", ApiJson::object());  // Earlier releases: none.
   return group_text("failover", answer) + group_text("volumes", answer["volumes"]) +
-         group_text("network", network) + warnings_text(answer) + warnings_text(network);
+         group_text("network", network) +
+         group_text("volume_backups", answer.value("volume_backups", ApiJson::object())) +
+         warnings_text(answer) + warnings_text(network);
 }
 
 std::string notes_text(const ApiJson& response) {
@@ -51,12 +53,14 @@ core::Result<Change> change_of(std::vector<std::string> words) {
     const std::size_t dot = word.find('.');
     const std::size_t equals = word.find('=');
     const std::string group = word.substr(0, dot);
-    const bool is_group = group == "failover" || group == "volumes" || group == "network";
+    const bool is_group = group == "failover" || group == "volumes" || group == "network" ||
+                          group == "volume_backups";
     if (!is_group || equals == std::string::npos) {
-      return core::fail(core::Errc::invalid,
-                        word +
-                            ": expected NAME=VALUE for a failover, network or volumes "
-                            "setting, such as failover.node_timeout=20s");
+      return core::fail(
+          core::Errc::invalid,
+          word +
+              ": expected NAME=VALUE for a failover, network, volumes or volume_backups "
+              "setting, such as failover.node_timeout=20s");
     }
     if (!change.group.empty() && change.group != group) {
       return core::fail(core::Errc::invalid,

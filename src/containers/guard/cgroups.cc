@@ -252,14 +252,31 @@ void Cgroups::kill(std::string_view run) const {
   }
 }
 
-bool Cgroups::is_populated(std::string_view run) const {
-  if (unified_ >= 0) {
-    std::array<char, 256> text;
-    const std::size_t size =
-        read_at(unified_, path_of(run, "cgroup.events").c_str(), text.data(), text.size());
-    constexpr std::string_view kWord = "populated 1";
-    if (std::string_view(text.data(), size).find(kWord) != std::string_view::npos) return true;
+bool Cgroups::has_text(int root, const Path& path, std::string_view text) const {
+  if (root < 0) return false;
+  std::array<char, 256> bytes;
+  const std::size_t size = read_at(root, path.c_str(), bytes.data(), bytes.size());
+  return std::string_view(bytes.data(), size).find(text) != std::string_view::npos;
+}
+
+bool Cgroups::needs_freezer(std::string_view run) const {
+  return freezer_ >= 0 && !has_text(unified_, path_of(run, "cgroup.events"), "populated 1");
+}
+
+void Cgroups::set_frozen(std::string_view run, bool is_frozen) const {
+  if (unified_ >= 0) write(unified_, path_of(run, "cgroup.freeze"), is_frozen ? "1" : "0");
+  if (is_frozen ? needs_freezer(run) : freezer_ >= 0) {
+    write(freezer_, path_of(run, "freezer.state"), is_frozen ? "FROZEN" : "THAWED");
   }
+}
+
+bool Cgroups::is_frozen(std::string_view run) const {
+  return needs_freezer(run) ? has_text(freezer_, path_of(run, "freezer.state"), "FROZEN")
+                            : has_text(unified_, path_of(run, "cgroup.events"), "frozen 1");
+}
+
+bool Cgroups::is_populated(std::string_view run) const {
+  if (has_text(unified_, path_of(run, "cgroup.events"), "populated 1")) return true;
   return freezer_ >= 0 && has_process(freezer_, path_of(run).c_str());
 }
 

@@ -43,6 +43,12 @@ class Cgroups {
   /// Freezes and kills all that is in it. What has died is gone a moment later.
   void kill(std::string_view run) const;
 
+  /// Begins to stop the run's processes, or lets them continue. A frozen run can be killed.
+  void set_frozen(std::string_view run, bool is_frozen) const;
+
+  /// Whether all processes of a run that is being frozen have stopped.
+  bool is_frozen(std::string_view run) const;
+
   /// With an empty name: whether something is in any run.
   bool is_populated(std::string_view run) const;
 
@@ -63,6 +69,9 @@ class Cgroups {
   };
 
   Path path_of(std::string_view run, std::string_view file = {}) const;
+  bool has_text(int root, const Path& path, std::string_view text) const;
+  /// Whether the run's processes are only in the v1 hierarchy.
+  bool needs_freezer(std::string_view run) const;
   bool write(int root, const Path& path, std::string_view text) const;
 
   std::vector<int> roots_;  // Directories, open for good: this process never closes them.

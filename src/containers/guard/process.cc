@@ -26,6 +26,7 @@
 
 #include "containers/guard/board_file.h"
 #include "containers/guard/cgroups.h"
+#include "containers/guard/freezes.h"
 #include "containers/guard/watchdog.h"
 #include "containers/guard/wire.h"
 
@@ -66,8 +67,11 @@ class Process {
 
   void run() {
     idle_since_ = now();
+    // An earlier guard may have died during a freeze.
+    board_.each([this](const Watched& run) { resume(run.run()); });
     while (!is_idle()) {
       enforce();
+      freezes_.pass(now(), [this](std::string_view run) { resume(run); });
       watchdog_.kick();
       wait();
     }
@@ -92,9 +96,16 @@ class Process {
     });
   }
 
+  /// A run that was killed stays frozen.
+  void resume(std::string_view run) {
+    const Watched* entry = board_.find(run);
+    if (entry != nullptr && entry->is_doomed == 0) cgroups_.set_frozen(run, false);
+  }
+
   void wait() {
     core::Time wake = has_doomed_ ? look_again_ : now() + kIdle;
     if (const auto due = board_.next_due()) wake = std::min(wake, *due);
+    if (const auto due = freezes_.next_due()) wake = std::min(wake, *due);
     if (watchdog_.is_open()) wake = std::min(wake, now() + Watchdog::kInterval);
     // On the clock that goes on while the machine is suspended.
     itimerspec when{};
@@ -181,6 +192,12 @@ class Process {
         return Verdict::done;
       }
       case Deed::list: list(request.flag, head); return Verdict::done;
+      case Deed::freeze: return freeze(run, time, std::chrono::seconds(request.flag));
+      case Deed::thaw: {
+        const Verdict verdict = freezes_.thaw(run, now());
+        resume(run);
+        return verdict;
+      }
     }
     return Verdict::invalid;
   }
@@ -194,6 +211,15 @@ class Process {
     }
     add(cgroups_.parent_of(run));
     return Verdict::done;
+  }
+
+  Verdict freeze(std::string_view run, core::Time thaw_at, core::Time recovery) {
+    const Watched* entry = board_.find(run);
+    if (entry == nullptr) return Verdict::not_found;
+    if (entry->is_doomed != 0) return Verdict::killed;
+    const Verdict verdict = freezes_.freeze(run, thaw_at, recovery, now());
+    if (verdict == Verdict::done) cgroups_.set_frozen(run, true);
+    return verdict;
   }
 
   Verdict release(std::string_view run) {
@@ -216,8 +242,10 @@ class Process {
 
   void say(const Watched& run) {
     const std::string_view name = run.run();
-    const std::uint8_t flags =
-        (cgroups_.is_populated(name) ? kPopulated : 0) | (run.is_doomed != 0 ? kKilled : 0);
+    const bool is_frozen = freezes_.is_frozen(name) && cgroups_.is_frozen(name);
+    const int flags = (cgroups_.is_populated(name) ? kPopulated : 0) |
+                      (run.is_doomed != 0 ? kKilled : 0) | (is_frozen ? kFrozen : 0) |
+                      (freezes_.is_recovering(name, now()) ? kRecovering : 0);
     const std::array<char, 2> head{static_cast<char>(flags), static_cast<char>(name.size())};
     add(std::string_view(head.data(), head.size()));
     add(name);
@@ -242,6 +270,7 @@ class Process {
   const Watchdog& watchdog_;
   const int listener_;
   const int timer_;
+  Freezes freezes_;
   std::array<Client, kMostClients> clients_{};
   std::size_t next_client_ = 0;
   core::Time idle_since_{0};

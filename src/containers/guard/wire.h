@@ -21,6 +21,8 @@ enum class Deed : std::uint32_t {
   renew = 4,    // time: the deadline; flag: it opens.
   look = 5,     // run. Answered with one entry.
   list = 6,     // flag: where to go on. Answered with entries.
+  freeze = 7,   // run, time: when it is thawed at the latest; flag: seconds of recovery.
+  thaw = 8,     // run. past: the freeze had ended already.
 };
 
 struct Request {
@@ -46,6 +48,8 @@ static_assert(sizeof(AnswerHead) == 24);
 /// An entry: flags, the length of the name, the name.
 constexpr std::uint8_t kPopulated = 1;
 constexpr std::uint8_t kKilled = 2;
+constexpr std::uint8_t kFrozen = 4;      // By `freeze`, and all its processes have stopped.
+constexpr std::uint8_t kRecovering = 8;  // Freezes::is_recovering().
 
 constexpr std::size_t kLongestAnswer = 16 * 1024;
 

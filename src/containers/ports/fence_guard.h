@@ -28,7 +28,8 @@ class FenceGuard {
     std::string run;            // As in the container's label; a name without slashes.
     std::string cgroup_parent;  // For the engine.
     bool is_populated = false;
-    bool is_killed = false;  // It was, after a deadline: it never runs again.
+    bool is_killed = false;      // It was, after a deadline: it never runs again.
+    bool is_recovering = false;  // It is frozen, or may still fail its health check because it was.
   };
 
   /// Prepares the cgroup and watches it from now on: before the container is created (Q24). Returns
@@ -53,6 +54,15 @@ class FenceGuard {
   /// A run whose container is up and that is not populated is not guarded: the engine puts its
   /// containers elsewhere.
   virtual Task<core::Result<std::vector<Watched>>> list() = 0;
+
+  /// Stops the run's processes, and returns once all have stopped. The guard thaws the run at
+  /// `until`, and can kill it meanwhile. The run counts as recovering for `recovery` after its
+  /// thaw.
+  virtual Task<core::Result<void>> freeze(std::string run, core::Time until,
+                                          core::Time recovery) = 0;
+
+  /// Lets the run continue. Any error: the run may have continued earlier.
+  virtual Task<core::Result<void>> thaw(std::string run) = 0;
 
   /// Until when runs may go on, as far as is known here; none: no guard answers.
   virtual std::optional<core::Time> deadline() const = 0;

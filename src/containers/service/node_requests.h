@@ -32,6 +32,7 @@ enum class NodeRequest : std::uint8_t {
   network_probe = 17,
   ports = 18,
   storage = 19,
+  volume_backups = 20,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

@@ -114,6 +114,7 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
   const std::string& root = request.root;
   const auto set_text = [&](const auto& text) { response.text = text; };
   const auto set_probe = [&](const ProbeResult& probe) { response.probe = probe; };
+  const auto set_backup = [&](const BackupResult& done) { response.backup = done; };
   switch (request.operation) {
     case DriveOperation::probe: return probe_drive(root, request.probe).map(set_probe);
     case DriveOperation::flush: return serve_flush(request);
@@ -140,6 +141,10 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
       return unmount_dead_ceph(root, request.record).map(set_text);
     case DriveOperation::copy_volume:
       return run_copy_task(request.copy).map([&](const CopyResult& done) { response.copy = done; });
+    case DriveOperation::use_repository:
+      return run_repository_task(request.backup, request.copy).map(set_backup);
+    case DriveOperation::use_cephfs:
+      return run_cephfs_task(request.backup, request.copy).map(set_backup);
   }
   return core::fail(core::Errc::invalid, "unsupported drive operation");
 }

@@ -7,6 +7,7 @@
 
 #include "containers/adapters/ceph/ceph_options.h"
 #include "containers/adapters/drives/drive_marker.h"
+#include "containers/adapters/volume_backups/backup_task.h"
 #include "containers/adapters/volume_copies/copy_task.h"
 #include "containers/ports/host_files.h"
 
@@ -36,6 +37,8 @@ enum class DriveOperation : std::uint8_t {
   close_mount,
   copy_volume,
   find_subpath,
+  use_repository,
+  use_cephfs,
 };
 
 struct ProbeOptions {
@@ -62,6 +65,7 @@ struct DriveRequest {
   /// restarts of the daemon do not pile up unkillable workers on a hung mount.
   std::string lock = {};
   CopyTask copy = {};
+  BackupTask backup = {};
 };
 
 struct ProbeResult {
@@ -92,6 +96,7 @@ struct DriveResponse {
   bool is_mounted = false;
   PathState path = {};
   CopyResult copy = {};
+  BackupResult backup = {};
   std::optional<Failure> error = {};
 };
 

@@ -29,7 +29,7 @@ namespace {
 
 /// Long enough for the calls of one deploy to share a process.
 constexpr core::Time kWorkerIdleTime = std::chrono::seconds(15);
-constexpr std::uint64_t kMaxResponseBytes = 1 << 20;
+constexpr std::uint64_t kMaxResponseBytes = 16 << 20;  // The largest is a list of snapshots.
 
 }  // namespace
 

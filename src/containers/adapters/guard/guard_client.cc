@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/adapters/await.h"
+#include "base/adapters/clock/asio_timers.h"
 #include "containers/guard/verdict_text.h"
 
 namespace adapters {
@@ -42,6 +43,7 @@ ports::FenceGuard::Watched take_entry(std::string_view& text) {
   one.run = text.substr(2, size);
   one.is_populated = (flags & guard::kPopulated) != 0;
   one.is_killed = (flags & guard::kKilled) != 0;
+  one.is_recovering = (flags & guard::kRecovering) != 0;
   text.remove_prefix(std::min<std::size_t>(text.size(), 2 + size));
   return one;
 }
@@ -110,6 +112,31 @@ Task<Result<void>> GuardClient::kill(std::string run) {
   }
   co_return fail(Errc::unknown,
                  fmt::format("{} was killed, but some of its processes are still running", run));
+}
+
+Task<Result<void>> GuardClient::freeze(std::string run, core::Time until, core::Time recovery) {
+  guard::Request request = request_for(Deed::freeze, run);
+  request.time_us = until.count();
+  request.flag = static_cast<std::uint32_t>(recovery / std::chrono::seconds(1));
+  CO_TRY(const GuardReply reply, co_await ask(request));
+  CO_TRY_VOID(guard::result_of(reply.head.verdict, "the freeze of " + run));
+  const guard::Request look = request_for(Deed::look, run);
+  const AsioTimers clock;
+  asio::steady_timer pause(executor_);
+  while (clock.now() < until) {
+    CO_TRY(const GuardReply seen, co_await ask(look));
+    CO_TRY_VOID(guard::result_of(seen.head.verdict, run));
+    if (!seen.text.empty() && (seen.text[0] & guard::kFrozen) != 0) co_return Result<void>();
+    pause.expires_after(kLook);
+    co_await pause.async_wait(kAwait);
+  }
+  co_return fail(Errc::conflict, fmt::format("the processes of {} did not freeze in time", run));
+}
+
+Task<Result<void>> GuardClient::thaw(std::string run) {
+  const guard::Request request = request_for(Deed::thaw, run);
+  CO_TRY(const GuardReply reply, co_await ask(request));
+  co_return guard::result_of(reply.head.verdict, "the thaw of " + run);
 }
 
 Task<Result<void>> GuardClient::renew(core::Time deadline, bool opens) {

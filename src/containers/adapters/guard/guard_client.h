@@ -36,6 +36,9 @@ class GuardClient final : public ports::FenceGuard {
   ports::Task<core::Result<void>> kill(std::string run) override;
   ports::Task<core::Result<void>> renew(core::Time deadline, bool opens) override;
   ports::Task<core::Result<std::vector<Watched>>> list() override;
+  ports::Task<core::Result<void>> freeze(std::string run, core::Time until,
+                                         core::Time recovery) override;
+  ports::Task<core::Result<void>> thaw(std::string run) override;
   std::optional<core::Time> deadline() const override { return deadline_; }
 
  private:

@@ -32,6 +32,7 @@ namespace {
 
 // It answers within a millisecond. One that does not is stuck, and is replaced.
 constexpr core::Time kGuardResponseTimeout = std::chrono::seconds(1);
+constexpr core::Time kGuardExitTime = std::chrono::milliseconds(100);
 constexpr core::Time kStartLimit = std::chrono::seconds(10);
 
 }  // namespace
@@ -70,6 +71,12 @@ Task<void> GuardLink::run(std::shared_ptr<GuardLink> self) {
     // It died since it was last asked, or hung and was killed: another one goes on with what it
     // knew, and all of this may be said twice.
     if (!reply && was_connected) reply = co_await self->exchange(question->request);
+    const bool is_unsupported = reply && reply->head.verdict == guard::Verdict::invalid &&
+                                question->request.deed == guard::Deed::freeze;
+    if (is_unsupported) {
+      co_await self->replace_outdated_guard();
+      reply = co_await self->exchange(question->request);
+    }
     question->reply = std::move(reply);
     self->questions_.pop_front();
     self->answered_.notify_all();
@@ -115,6 +122,16 @@ void GuardLink::kill_hung_guard() {
   if (::getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid > 1) {
     ::kill(peer.pid, SIGKILL);
   }
+}
+
+/// A guard outlives upgrades, so it may lack an operation. Its successor keeps its deadline.
+Task<void> GuardLink::replace_outdated_guard() {
+  if (start_.empty()) co_return;
+  kill_hung_guard();
+  socket_.reset();
+  // The successor cannot start until the old process has released its lock.
+  asio::steady_timer pause(executor_, kGuardExitTime);
+  co_await pause.async_wait(kAwait);
 }
 
 bool GuardLink::try_connect() {

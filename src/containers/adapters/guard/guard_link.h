@@ -50,6 +50,7 @@ class GuardLink : public std::enable_shared_from_this<GuardLink> {
   ports::Task<core::Result<void>> start_guard();
   bool try_connect();
   void kill_hung_guard();
+  ports::Task<void> replace_outdated_guard();
 
   ports::asio::any_io_executor executor_;
   const std::string path_;

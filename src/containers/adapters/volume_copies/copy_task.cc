@@ -25,25 +25,6 @@ std::string parent_directory(const std::string& path) {
   return std::filesystem::path(path).parent_path().string();
 }
 
-/// The drive must be mounted, and no link may lead out of it or to another service's data.
-core::Result<void> check_copy_path(const CopyTask& task) {
-  std::error_code error;
-  if (task.drive.empty()) {
-    if (!std::filesystem::is_symlink(task.path, error)) return {};
-  } else {
-    TRY(const std::string id, read_drive_id(task.drive));
-    if (id != task.drive_id) {
-      return core::fail(core::Errc::unavailable, task.drive + " has another drive ID than before");
-    }
-    const std::string expected = std::filesystem::canonical(task.drive, error).string() +
-                                 task.path.substr(task.drive.size());
-    if (!error && std::filesystem::weakly_canonical(task.path, error) == expected) return {};
-    if (error) return disk_failure("cannot resolve", task.path, error.value());
-  }
-  return core::fail(core::Errc::invalid,
-                    task.path + " goes through a symbolic link, which is not allowed for a volume");
-}
-
 core::Result<void> check_renamable(const std::string& path) {
   struct statx status {};
   const bool is_there = ::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &status) == 0;
@@ -111,32 +92,8 @@ core::Result<void> inherit_root(const std::string& path) {
   return disk_failure("cannot copy the owner and mode of", path);
 }
 
-/// One syncfs() is far quicker than an fsync() of each file, but FUSE does not pass it on.
-core::Result<void> sync_staging(const std::string& staging) {
-  const File directory = File::open(staging, O_RDONLY | O_DIRECTORY);
-  struct statfs system {};
-  if (!directory || ::fstatfs(directory.fd(), &system) != 0 || ::syncfs(directory.fd()) != 0) {
-    return disk_failure("cannot sync", staging);
-  }
-  if (system.f_type != FUSE_SUPER_MAGIC) return {};
-  TRY_VOID(sync_each_file(staging));
-  return sync_parent_of(staging);
-}
-
 core::Result<std::vector<std::string>> stage_archive(const CopyTask& task) {
-  TRY_VOID(check_renamable(task.path));
-  if (const int error = make_shared_directories(parent_directory(task.other)); error != 0) {
-    return disk_failure("cannot create", parent_directory(task.other), error);
-  }
-  if (::mkdir(task.other.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    return disk_failure("cannot create", task.other);
-  }
-  // No other user may reach the files, which can be set-uid, or race with their extraction.
-  const File staging = File::open(task.other, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
-  if (!staging || ::fchmod(staging.fd(), S_IRWXU) != 0 || ::fchdir(staging.fd()) != 0) {
-    return disk_failure("cannot open", task.other);
-  }
-  for (const char* name : {"./data", "./file"}) TRY_VOID(erase_tree(name));
+  TRY_VOID(enter_empty_staging(task));
   auto extracted = extract_tree(STDOUT_FILENO, "data", task.use);
   if (!extracted && extracted.error().code == core::Errc::full) {
     for (const char* name : {"./data", "./file"}) (void)erase_tree(name);  // Others need the space.
@@ -217,6 +174,53 @@ core::Result<void> run_copy_step(const CopyTask& task, CopyResult& result) {
 }
 
 }  // namespace
+
+core::Result<void> check_copy_path(const CopyTask& task) {
+  std::error_code error;
+  if (task.drive.empty()) {
+    if (!std::filesystem::is_symlink(task.path, error)) return {};
+  } else {
+    TRY(const std::string id, read_drive_id(task.drive));
+    if (id != task.drive_id) {
+      return core::fail(core::Errc::unavailable, task.drive + " has another drive ID than before");
+    }
+    const std::string expected = std::filesystem::canonical(task.drive, error).string() +
+                                 task.path.substr(task.drive.size());
+    if (!error && std::filesystem::weakly_canonical(task.path, error) == expected) return {};
+    if (error) return disk_failure("cannot resolve", task.path, error.value());
+  }
+  return core::fail(core::Errc::invalid,
+                    task.path + " goes through a symbolic link, which is not allowed for a volume");
+}
+
+core::Result<void> enter_empty_staging(const CopyTask& task) {
+  TRY_VOID(check_renamable(task.path));
+  if (const int error = make_shared_directories(parent_directory(task.other)); error != 0) {
+    return disk_failure("cannot create", parent_directory(task.other), error);
+  }
+  if (::mkdir(task.other.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
+    return disk_failure("cannot create", task.other);
+  }
+  // No other user may reach the files, which can be set-uid, or race with their extraction.
+  const File staging = File::open(task.other, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+  if (!staging || ::fchmod(staging.fd(), S_IRWXU) != 0 || ::fchdir(staging.fd()) != 0) {
+    return disk_failure("cannot open", task.other);
+  }
+  for (const char* name : {"./data", "./file"}) TRY_VOID(erase_tree(name));
+  return {};
+}
+
+/// One syncfs() is far quicker than an fsync() of each file, but FUSE does not pass it on.
+core::Result<void> sync_staging(const std::string& staging) {
+  const File directory = File::open(staging, O_RDONLY | O_DIRECTORY);
+  struct statfs system {};
+  if (!directory || ::fstatfs(directory.fd(), &system) != 0 || ::syncfs(directory.fd()) != 0) {
+    return disk_failure("cannot sync", staging);
+  }
+  if (system.f_type != FUSE_SUPER_MAGIC) return {};
+  TRY_VOID(sync_each_file(staging));
+  return sync_parent_of(staging);
+}
 
 core::Result<CopyResult> run_copy_task(const CopyTask& task) {
   ::umask(S_IWGRP | S_IWOTH);

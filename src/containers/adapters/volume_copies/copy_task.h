@@ -41,6 +41,15 @@ struct CopyResult {
   bool is_file = false;   // Of `find_staged`.
 };
 
+/// The drive must be mounted, and no link may lead out of it or to another service's data.
+core::Result<void> check_copy_path(const CopyTask& task);
+
+/// Creates or empties the task's staging directory, and makes it the working directory.
+core::Result<void> enter_empty_staging(const CopyTask& task);
+
+/// Makes the staged data durable.
+core::Result<void> sync_staging(const std::string& staging);
+
 /// Blocks, and changes the process's working directory and umask.
 core::Result<CopyResult> run_copy_task(const CopyTask& task);
 

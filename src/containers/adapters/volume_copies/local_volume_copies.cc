@@ -182,28 +182,38 @@ Task<Result<CopyResult>> LocalVolumeCopies::run(CopyTask task) {
   co_return std::move(response.copy);
 }
 
-Task<Result<std::shared_ptr<ports::ArchiveReader>>> LocalVolumeCopies::pack(Storage storage,
-                                                                            ports::ArchiveUse use) {
+Task<Result<CopyTask>> LocalVolumeCopies::locate_files(Storage storage) {
   CO_TRY(CopyTask task, co_await locate(CopyTask::Step::pack, storage, std::string()));
   if (task.path.empty()) {
     co_return core::fail(Errc::not_found, "the Docker volume " + storage.path + " does not exist");
   }
-  task.use = use;
-  const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
-  CO_TRY_VOID(stream->start(at_content(std::move(task))));
-  co_return std::shared_ptr<ports::ArchiveReader>(stream);
+  co_return at_content(std::move(task));
 }
 
-Task<Result<std::shared_ptr<ports::ArchiveWriter>>> LocalVolumeCopies::stage(
-    Storage storage, std::string staging, ports::ArchiveUse use, ports::StagedShape shape) {
+Task<Result<CopyTask>> LocalVolumeCopies::locate_staging(Storage storage, std::string staging) {
   CO_TRY(CopyTask task, co_await locate(CopyTask::Step::stage, storage, staging));
-  task.use = use;
-  task.shape = shape;
   if (storage.drive.empty()) {
     const Labels labels{{kStagedForLabel, storage.path}};
     CO_TRY(const auto volume, co_await store_.create(kStagingPrefix + staging, labels));
     task.other = volume.path;
   }
+  co_return task;
+}
+
+Task<Result<std::shared_ptr<ports::ArchiveReader>>> LocalVolumeCopies::pack(Storage storage,
+                                                                            ports::ArchiveUse use) {
+  CO_TRY(CopyTask task, co_await locate_files(std::move(storage)));
+  task.use = use;
+  const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
+  CO_TRY_VOID(stream->start(std::move(task)));
+  co_return std::shared_ptr<ports::ArchiveReader>(stream);
+}
+
+Task<Result<std::shared_ptr<ports::ArchiveWriter>>> LocalVolumeCopies::stage(
+    Storage storage, std::string staging, ports::ArchiveUse use, ports::StagedShape shape) {
+  CO_TRY(CopyTask task, co_await locate_staging(std::move(storage), std::move(staging)));
+  task.use = use;
+  task.shape = shape;
   const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
   CO_TRY_VOID(stream->start(std::move(task)));
   co_return std::shared_ptr<ports::ArchiveWriter>(stream);

@@ -38,6 +38,12 @@ class LocalVolumeCopies final : public ports::VolumeCopies {
                                          bool is_replaced) override;
   ports::Task<core::Result<void>> erase(container::Storage storage, std::string staging) override;
 
+  /// The paths of a storage that exists, for reading.
+  ports::Task<core::Result<CopyTask>> locate_files(container::Storage storage);
+  /// The paths for staging data. Creates the Docker volume that holds it.
+  ports::Task<core::Result<CopyTask>> locate_staging(container::Storage storage,
+                                                     std::string staging);
+
  private:
   /// Fills in the paths. For a Docker volume, `path` is its directory and `is_file` its label.
   ports::Task<core::Result<CopyTask>> locate(CopyTask::Step step, container::Storage storage,

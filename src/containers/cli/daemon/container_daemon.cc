@@ -204,7 +204,7 @@ void ContainerDaemon::make_node() {
   node_->on_fatal = [](const core::Error& error) { die(error.context); };
   node_->log_line = log_line;
   node_->log_warning = [](const std::string& line) { spdlog::warn("{}", line); };
-  modules_.emplace(config, *engine_, *drives_, *node_);
+  modules_.emplace(config, *engine_, *drives_, *volume_copies_, *node_);
 }
 
 // ---- who may join ----------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 #include "containers/cli/daemon/daemon_modules.h"
 
+#include <filesystem>
 #include <memory>
 #include <string>
 #include <utility>
@@ -51,7 +52,8 @@ std::unique_ptr<ports::CephHost> local_ceph_host(const NodeConfig& config, NodeD
 }  // namespace
 
 DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker,
-                             NodeDrives& drives, drivers::ContainerNode& node)
+                             NodeDrives& drives, adapters::LocalVolumeCopies& copies,
+                             drivers::ContainerNode& node)
     : context_(node.module_context()),
       exec_(context_, std::make_unique<adapters::DockerExec>(docker.api(), context_.timers),
             [&config](const std::string& name) { return is_name_of_node(config, name); }),
@@ -66,7 +68,12 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
       run_(context_),
       volume_jobs_(context_, *node.node_ports().data, *node.node_ports().copies),
       network_(context_, node.network(), std::make_unique<adapters::LinuxNetworkProbe>()),
-      storage_(context_, local_ceph_host(config, drives)) {
+      storage_(context_, local_ceph_host(config, drives)),
+      backup_ports_(context_.logic, context_.timers, copies,
+                    std::filesystem::absolute(config.data_dir) / "restic-cache"),
+      backup_commands_(docker.api(), context_.timers),
+      volume_backups_({volume_jobs_.context(), backup_ports_, backup_ports_, backup_commands_,
+                       node.node_ports().guard}) {
   node.images().set_source(
       [this](std::string image, bool always) { return images_.pull(std::move(image), always); });
   docker.cluster_login = [this](const std::string& registry) {

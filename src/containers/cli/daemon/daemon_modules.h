@@ -1,6 +1,8 @@
 #pragma once
 
 #include "containers/adapters/docker/docker_engine.h"
+#include "containers/adapters/docker/exec/docker_exec.h"
+#include "containers/adapters/volume_backups/local_volume_backups.h"
 #include "containers/cli/daemon/node_drives.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
@@ -10,6 +12,7 @@
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/storage/storage_module.h"
+#include "containers/service/modules/volume_backups/volume_backups_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/node.h"
@@ -20,11 +23,11 @@ namespace app {
 class DaemonModules {
  public:
   DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker, NodeDrives& drives,
-                drivers::ContainerNode& node);
+                adapters::LocalVolumeCopies& copies, drivers::ContainerNode& node);
 
   drivers::ModuleSet set() {
-    return {&exec_,   &logs_, &stats_,       &images_,  &volumes_,
-            &drives_, &run_,  &volume_jobs_, &network_, &storage_};
+    return {&exec_, &logs_,        &stats_,   &images_,  &volumes_,       &drives_,
+            &run_,  &volume_jobs_, &network_, &storage_, &volume_backups_};
   }
 
  private:
@@ -39,6 +42,9 @@ class DaemonModules {
   drivers::VolumeJobsModule volume_jobs_;
   drivers::NetworkModule network_;
   drivers::StorageModule storage_;
+  adapters::LocalVolumeBackups backup_ports_;
+  adapters::DockerExec backup_commands_;
+  drivers::VolumeBackupsModule volume_backups_;
 };
 
 }  // namespace app

@@ -79,7 +79,11 @@ std::string job_target(const ApiJson& job) {
 }
 
 ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request) {
-  CO_TRY(ApiJson job, co_await call.client.post("/v1/volume-jobs", std::move(request)));
+  return begin_job(call, std::move(request), "/v1/volume-jobs");
+}
+
+ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request, std::string target) {
+  CO_TRY(ApiJson job, co_await call.client.post(std::move(target), std::move(request)));
   const auto instances = json_field::list(job, "instances").get<std::vector<std::string>>();
   if (!instances.empty()) {
     tell("stopping {} until the {} ends (job {})\n", fmt::join(instances, ", "),
@@ -105,7 +109,8 @@ ports::Task<core::Result<ApiJson>> follow_job(AdminCall& call, ApiJson job, JobG
                       json_field::text(job, "error")));
     }
     if (const std::string step = job_step_text(job); !step.empty()) call.progress(step);
-    if (is_copying) progress.report(json_field::number(job, "bytes"));
+    // restic's progress is not measured, and its jobs name their step instead.
+    if (is_copying && job_step_text(job).empty()) progress.report(json_field::number(job, "bytes"));
     co_await pause_for(kJobPollInterval);
     auto polled = co_await call.client.get(target);
     if (polled) {
@@ -136,6 +141,9 @@ ports::Task<core::Result<void>> await_job_instances(AdminCall& call, ApiJson job
   wait.timeout_message = "the instances are not up after 10m";
   const auto up = co_await await_up(call.client, wait);
   if (up) co_return core::Result<void>();
+  if (json_field::text(job, "kind") == "backup") {
+    co_return core::fail(core::Errc::conflict, "the backup is complete, but " + up.error().context);
+  }
   tell("{}", job_result_text(job));
   const bool is_move = json_field::text(job, "kind") == "move";
   co_return core::fail(core::Errc::conflict,
@@ -148,13 +156,14 @@ ports::Task<core::Result<void>> await_job_instances(AdminCall& call, ApiJson job
 
 std::string job_result_text(const ApiJson& job) {
   std::string text;
-  const bool is_move = json_field::text(job, "kind") == "move";
+  const std::string kind = json_field::text(job, "kind");
+  const char* const filled = kind == "restore" ? "is restored on" : "is imported on";
   for (const ApiJson& volume : json_field::list(job, "volumes")) {
     const std::string old_copy = json_field::text(volume, "old_copy");
-    text += fmt::format("volume {} {} {}{}\n", json_field::text(volume, "name"),
-                        is_move ? "is moved to" : "is imported on",
-                        json_field::text(volume, "location"),
-                        old_copy.empty() ? "" : "; the old data is kept as volume " + old_copy);
+    text +=
+        fmt::format("volume {} {} {}{}\n", json_field::text(volume, "name"),
+                    kind == "move" ? "is moved to" : filled, json_field::text(volume, "location"),
+                    old_copy.empty() ? "" : "; the old data is kept as volume " + old_copy);
   }
   return text + warnings_text(job);
 }

@@ -29,6 +29,8 @@ std::string job_target(const ApiJson& job);
 
 /// Begins a job, and prints which instances it stops.
 ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request);
+/// The same for a job that has a route of its own.
+ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request, std::string target);
 
 enum class JobGoal : std::uint8_t { copying, done };
 

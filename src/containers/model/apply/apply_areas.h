@@ -100,6 +100,13 @@ cmdlog::Outcome apply_one(State& state, const SettleVolume& command);
 // apply_storage.cc
 cmdlog::Outcome apply_one(State& state, const SetCeph& command);
 
+// apply_volume_backups.cc
+cmdlog::Outcome apply_one(State& state, const SetVolumeBackupSettings& command);
+cmdlog::Outcome apply_one(State& state, const SetVolumePolicy& command);
+cmdlog::Outcome apply_one(State& state, const CompleteVolumeBackup& command);
+cmdlog::Outcome apply_one(State& state, const FailVolumeBackup& command);
+cmdlog::Outcome apply_one(State& state, const ReportRetention& command);
+
 // apply_stops.cc
 cmdlog::Outcome apply_one(State& state, const SetStopped& command);
 /// Withdraws the runs of the stack's stopped services.

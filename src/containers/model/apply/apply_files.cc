@@ -7,6 +7,7 @@
 #include "containers/model/state/events.h"
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
+#include "containers/model/volume_backups/backup_settings.h"
 
 namespace container {
 namespace {
@@ -65,6 +66,7 @@ Outcome apply_one(State& state, const PutFile& command) {
 Outcome apply_one(State& state, const RemoveFile& command) {
   if (!state.files.contains(command.file)) return {.verdict = Verdict::not_found};
   if (!users_of(state, command.file).empty()) return {.verdict = Verdict::invalid};
+  if (is_backup_secret(state, command.file)) return {.verdict = Verdict::invalid};
 
   state.files.erase(command.file);
   note_backup_change(state, command.at_ms);

@@ -6,6 +6,8 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/state/events.h"
+#include "containers/model/volume_backups/backup_records.h"
+#include "containers/model/volume_backups/backup_schedule.h"
 #include "containers/model/volume_jobs/job_rules.h"
 #include "containers/model/volumes/binds/follow_source.h"
 #include "containers/model/volumes/volume_groups.h"
@@ -18,20 +20,18 @@ namespace {
 using cmdlog::Outcome;
 using cmdlog::Verdict;
 
-bool is_export_job(const VolumeJob& job) {
-  return job.kind == VolumeJob::Kind::export_archive;
-}
-
-bool is_valid_job(const VolumeJob& job) {
+bool is_valid_job(const State& state, const VolumeJob& job) {
+  const auto newest = state.cluster.supports(feature::kVolumeBackups)
+                          ? VolumeJob::Kind::restore
+                          : VolumeJob::Kind::follow_source;
   std::set<std::string> names;
   for (const VolumeTransfer& one : job.transfers) {
-    const bool may_be_new = job.kind == VolumeJob::Kind::import_archive;
-    if (!names.insert(one.volume.name).second || (one.is_new && !may_be_new)) return false;
-    if (!is_export_job(job) && one.to.path.empty()) return false;
+    if (!names.insert(one.volume.name).second || (one.is_new && !job.fills())) return false;
+    if (!job.only_reads() && one.to.path.empty()) return false;
   }
   return job.is_running() && job.attempt == 0 && !job.token.empty() && !names.empty() &&
-         job.kind <= VolumeJob::Kind::follow_source && names.size() <= kMaxVolumeTransfers &&
-         (!job.is_live || is_export_job(job));
+         job.kind <= newest && !job.is_saved && names.size() <= kMaxVolumeTransfers &&
+         (!job.is_live || job.only_reads());
 }
 
 /// Another move or a deploy may have given the volume's users more data since the job was planned.
@@ -47,15 +47,30 @@ bool may_begin_transfer(const State& state, const BeginVolumeJob& command,
   for (const auto& [key, row] : copies) {
     if (row.changed > command.seen || row.job != core::Index{}) return false;
   }
-  if (!is_export_job(command.job) && !find_destination_conflict(state, one).empty()) return false;
+  if (!command.job.only_reads() && !find_destination_conflict(state, one).empty()) return false;
   if (one.is_new) return copies.empty();
   const auto row = state.volumes.rows.find(one.volume);
   if (row == state.volumes.rows.end()) return false;
   if (command.job.kind == VolumeJob::Kind::move && leaves_data_apart(state, command.job, one))
     return false;
   const VolumePhase phase = row->second.phase;
-  return phase < VolumePhase::staged ||
-         (phase == VolumePhase::retired && is_export_job(command.job));
+  return phase < VolumePhase::staged || (phase == VolumePhase::retired && command.job.only_reads());
+}
+
+/// One backup runs at a time, because retention needs the repository for itself.
+bool may_begin_backup(const State& state, const VolumeJob& job) {
+  return running_backup(state) == core::Index{} &&
+         std::ranges::none_of(job.transfers, [&state](const VolumeTransfer& one) {
+           return state.volume_backups.paused.contains(one.volume.name);
+         });
+}
+
+void end_backup_job(State& state, const VolumeJob& job, const EndVolumeJob& command) {
+  if (job.is_saved) return;
+  std::vector<VolumeKey> keys;
+  keys.reserve(job.transfers.size());
+  for (const VolumeTransfer& one : job.transfers) keys.push_back(one.volume);
+  record_backup_failure(state, keys, command.why, command.at_ms);
 }
 
 bool may_switch(const State& state, const VolumeJob& job) {
@@ -81,6 +96,7 @@ void switch_to_staged(State& state, const VolumeJob& job, core::WallMs at_ms) {
            fmt::format("{} from {} to {}", one.volume.name, from, to));
     } else {
       row.seed = {.source = row.seed.source, .digest = one.seed.digest};
+      state.volume_backups.paused.erase(one.volume.name);
       note(state, at_ms, "volume-replaced", fmt::format("{} on {}", one.volume.name, to));
     }
     row.phase = VolumePhase::staged;
@@ -92,11 +108,13 @@ void switch_to_staged(State& state, const VolumeJob& job, core::WallMs at_ms) {
   change_volumes(state, changes, at_ms);
 }
 
-/// Removes the jobs that ended first.
-void trim_volume_jobs(State& state) {
+/// Removes the jobs that ended first. Backups are counted apart, so that a schedule does not
+/// displace the jobs whose staged data a node has yet to delete.
+void trim_volume_jobs(State& state, bool of_backups) {
   std::map<core::Index, core::Index> ended;
   for (const auto& [id, job] : state.volume_jobs) {
-    if (!job.is_running()) ended[job.ended] = id;
+    const bool is_backup = job.kind == VolumeJob::Kind::backup;
+    if (!job.is_running() && is_backup == of_backups) ended[job.ended] = id;
   }
   for (; ended.size() > kKeptVolumeJobs; ended.erase(ended.begin())) {
     state.volume_jobs.erase(ended.begin()->second);
@@ -106,7 +124,7 @@ void trim_volume_jobs(State& state) {
 }  // namespace
 
 Outcome apply_one(State& state, const BeginVolumeJob& command) {
-  if (!state.cluster.supports(feature::kVolumeRows) || !is_valid_job(command.job)) {
+  if (!state.cluster.supports(feature::kVolumeRows) || !is_valid_job(state, command.job)) {
     return {.verdict = Verdict::invalid};
   }
   std::size_t running = 0;
@@ -120,6 +138,9 @@ Outcome apply_one(State& state, const BeginVolumeJob& command) {
     return may_begin_transfer(state, command, one);
   };
   if (running >= kMaxRunningVolumeJobs || !std::ranges::all_of(command.job.transfers, may_begin)) {
+    return {.verdict = Verdict::changed_since};
+  }
+  if (command.job.kind == VolumeJob::Kind::backup && !may_begin_backup(state, command.job)) {
     return {.verdict = Verdict::changed_since};
   }
 
@@ -153,7 +174,7 @@ Outcome apply_one(State& state, const EndVolumeJob& command) {
   if (found == state.volume_jobs.end()) return {.verdict = Verdict::not_found};
   VolumeJob& job = found->second;
   const bool has_failed = !command.why.empty();
-  if (command.switches && (has_failed || is_export_job(job))) return {.verdict = Verdict::invalid};
+  if (command.switches && (has_failed || job.only_reads())) return {.verdict = Verdict::invalid};
   if (!job.is_running() || (!has_failed && command.attempt != job.attempt) ||
       (command.switches && !may_switch(state, job))) {
     return {.verdict = Verdict::changed_since};
@@ -172,13 +193,15 @@ Outcome apply_one(State& state, const EndVolumeJob& command) {
     for (const VolumeTransfer& one : job.transfers) {
       end_follow_job(state, one.volume, is_unmodified, command.at_ms);
     }
+  } else if (job.kind == VolumeJob::Kind::backup) {
+    end_backup_job(state, job, command);
   } else if (command.switches) {
     switch_to_staged(state, job, command.at_ms);
   }
   if (has_failed) {
     note(state, command.at_ms, "volume-job-failed", name_of(job.kind),
          fmt::format("{} failed: {}", name, command.why));
-  } else if (is_export_job(job)) {
+  } else if (job.kind == VolumeJob::Kind::export_archive) {
     note(state, command.at_ms, "volume-exported", name);
   }
   job.phase = has_failed ? VolumeJob::Phase::failed : VolumeJob::Phase::done;
@@ -186,7 +209,7 @@ Outcome apply_one(State& state, const EndVolumeJob& command) {
   job.warnings = command.warnings;
   job.changed_ms = command.at_ms;
   job.ended = next(state.applied);
-  trim_volume_jobs(state);
+  trim_volume_jobs(state, job.kind == VolumeJob::Kind::backup);
   return {};
 }
 

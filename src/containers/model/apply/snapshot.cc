@@ -49,6 +49,8 @@ struct Head {
   std::uint64_t volumes = 0;  // Rows and aliases.
   std::map<core::Index, VolumeJob> volume_jobs;
   CephRow ceph;
+  VolumeBackups volume_backups;
+  std::map<std::string, VolumePolicy> volume_policies;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -81,7 +83,9 @@ Head head_of(const State& state) {
           state.logins,
           state.volumes.rows.size() + state.volumes.aliases.size(),
           state.volume_jobs,
-          state.ceph};
+          state.ceph,
+          state.volume_backups,
+          state.volumes.policies};
 }
 
 State state_of(Head head) {
@@ -108,6 +112,8 @@ State state_of(Head head) {
   state.logins = std::move(head.logins);
   state.volume_jobs = std::move(head.volume_jobs);
   state.ceph = std::move(head.ceph);
+  state.volume_backups = std::move(head.volume_backups);
+  state.volumes.policies = std::move(head.volume_policies);
   return state;
 }
 

@@ -9,6 +9,7 @@
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volume_backups/backup_settings.h"
 
 namespace container {
 namespace {
@@ -74,6 +75,9 @@ Backup backup_of(const State& state) {
   }
   add_networks_to_backup(state, backup);
   backup.volumes = saved_volumes(state.volumes);
+  if (state.volume_backups.settings != VolumeBackupSettings()) {
+    backup.volume_backups = backup_setting_texts(state.volume_backups.settings);
+  }
   return backup;
 }
 

@@ -72,7 +72,8 @@ struct Backup {
   Texts configs;
   Texts secrets;  // Sealed.
   std::map<std::string, StackBackup> stacks;
-  VolumeTable volumes;  // Each row is `missing` or `retired`, as a restore adds it.
+  VolumeTable volumes;   // Each row is `missing` or `retired`, as a restore adds it.
+  Texts volume_backups;  // Settings by name; empty: they are the defaults.
   bool operator==(const Backup&) const = default;
 };
 

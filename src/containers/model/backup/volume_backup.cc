@@ -12,6 +12,7 @@
 #include "containers/model/backup/layout.h"
 #include "containers/model/compose/paths.h"
 #include "containers/model/state/names.h"
+#include "containers/model/volume_backups/backup_settings.h"
 #include "containers/model/volumes/volume_table.h"
 
 namespace container {
@@ -123,8 +124,51 @@ core::Result<StackStateBackup> read_saved_state(const std::string& path, const s
   return state;
 }
 
-/// Adds the aliases of `from` whose volumes `to` has.
+BackupJson saved_policy_object(const VolumePolicy& policy) {
+  BackupJson object = BackupJson::object();
+  const BackupRule& rule = policy.backup;
+  if (rule.method != BackupMethod::unset) object["method"] = name_of(rule.method);
+  if (!rule.command.empty()) object["command"] = rule.command;
+  if (!rule.service.empty()) object["service"] = rule.service;
+  if (policy.quota_bytes) object["quota_bytes"] = *policy.quota_bytes;
+  return object;
+}
+
+core::Result<VolumePolicy> read_saved_policy(const BackupJson& object, std::string place) {
+  FieldReader in(object, std::move(place));
+  VolumePolicy policy;
+  if (in.has("method")) {
+    const auto method = parse_backup_method(in.text("method"));
+    in.expect(method.has_value(), "method", "snapshot, stop, command or none");
+    policy.backup.method = method.value_or(BackupMethod::unset);
+  }
+  if (in.has("command")) policy.backup.command = in.words("command");
+  if (in.has("service")) policy.backup.service = in.text("service");
+  in.expect(check_backup_rule(policy.backup).has_value(), "command", "valid for the method");
+  const BackupJson quota = in.field("quota_bytes");
+  if (!quota.is_null() && in.expect(quota.is_number_unsigned(), "quota_bytes", "a number")) {
+    policy.quota_bytes = quota.get<std::uint64_t>();
+  }
+  TRY_VOID(in.finish());
+  return policy;
+}
+
+core::Result<Texts> read_saved_backup_settings(const std::string& text) {
+  const auto object = core::json_or_null<BackupJson>(text);
+  FieldReader in(object, kVolumeBackupsFile);
+  TRY_VOID(in.finish());
+  Texts texts;
+  for (const auto& [name, value] : object.items()) texts[name] = in.text(name.c_str());
+  TRY_VOID(in.finish());
+  return texts;
+}
+
+/// Adds the aliases and policies of `from` whose volumes `to` has.
 void copy_aliases(const VolumeTable& from, VolumeTable& to) {
+  for (const auto& [name, policy] : from.policies) {
+    if (copies_of(to, name).empty()) continue;
+    to.policies[name] = {.backup = policy.backup, .quota_bytes = policy.quota_bytes};
+  }
   for (const auto& [address, name] : from.aliases) {
     if (!copies_of(to, name).empty()) to.aliases.emplace(address, name);
   }
@@ -179,13 +223,19 @@ void open_seed_digests(VolumeTable& saved, const SecretBox& secrets) {
 BackupJson volumes_object(const VolumeTable& saved) {
   BackupJson rows = BackupJson::array();
   for (const auto& [key, row] : saved.rows) rows.push_back(saved_row_object(key, row));
-  return {{"volumes", std::move(rows)}, {"aliases", saved.aliases}};
+  BackupJson object{{"volumes", std::move(rows)}, {"aliases", saved.aliases}};
+  for (const auto& [name, policy] : saved.policies) {
+    object["policies"][name] = saved_policy_object(policy);
+  }
+  return object;
 }
 
 core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const std::string& place) {
   FieldReader in(object, place);
   const BackupJson rows = in.field("volumes");
   const BackupJson aliases = in.has("aliases") ? in.field("aliases") : BackupJson::object();
+  const BackupJson policies = in.has("policies") ? in.field("policies") : BackupJson::object();
+  in.expect(policies.is_object(), "policies", "an object");
   in.expect(rows.is_array(), "volumes", "a list");
   in.expect(aliases.is_object(), "aliases", "an object");
   TRY_VOID(in.finish());
@@ -207,6 +257,11 @@ core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const st
       saved.aliases[address] = name.get<std::string>();
     }
   }
+  for (const auto& [name, policy] : policies.items()) {
+    in.expect(!copies_of(saved, name).empty(), "policies", "a map from listed volumes to objects");
+    TRY(saved.policies[name],
+        read_saved_policy(policy, fmt::format("{}, policy of {:.250}", place, name)));
+  }
   TRY_VOID(in.finish());
   return saved;
 }
@@ -214,6 +269,9 @@ core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const st
 void write_volume_files(const Backup& backup, core::FileTree& files) {
   if (!backup.volumes.rows.empty()) {
     files[kVolumesFile] = json_tree_file(volumes_object(backup.volumes));
+  }
+  if (!backup.volume_backups.empty()) {
+    files[kVolumeBackupsFile] = json_tree_file(BackupJson(backup.volume_backups));
   }
   for (const auto& [name, stack] : backup.stacks) {
     if (stack.state == StackStateBackup()) continue;
@@ -229,6 +287,9 @@ core::Result<void> read_volume_files(const core::FileTree& files, Backup& backup
   if (const auto file = files.find(kVolumesFile); file != files.end()) {
     TRY(backup.volumes,
         read_volumes_object(core::json_or_null<BackupJson>(file->second.content), kVolumesFile));
+  }
+  if (const auto file = files.find(kVolumeBackupsFile); file != files.end()) {
+    TRY(backup.volume_backups, read_saved_backup_settings(file->second.content));
   }
   for (auto& [name, stack] : backup.stacks) {
     const auto file = files.find(StackFolder(name).state());
@@ -250,6 +311,18 @@ VolumeTable volumes_of_stacks(const VolumeTable& saved, const std::set<std::stri
   }
   copy_aliases(saved, selected);
   return selected;
+}
+
+std::vector<SetVolumePolicy> plan_policy_restore(const State& state, const VolumeTable& saved) {
+  std::vector<SetVolumePolicy> commands;
+  for (const auto& [saved_name, policy] : saved.policies) {
+    const auto& [key, row] = copies_of(saved, saved_name).front();
+    const std::string known = known_name(state.volumes, key, row);
+    const std::string& name = known.empty() ? saved_name : known;
+    if (state.volumes.policies.contains(name) || policy == VolumePolicy()) continue;
+    commands.push_back({name, policy.backup, policy.quota_bytes});
+  }
+  return commands;
 }
 
 VolumeChanges plan_volume_restore(const State& state, const VolumeTable& saved) {

@@ -31,7 +31,8 @@ nlohmann::ordered_json volumes_object(const VolumeTable& saved);
 core::Result<VolumeTable> read_volumes_object(const nlohmann::ordered_json& object,
                                               const std::string& place);
 
-/// Adds volumes.json and each stack's state.json, where there is something to record.
+/// Adds volumes.json, volume-backups.json and each stack's state.json, where there is something to
+/// record.
 void write_volume_files(const Backup& backup, core::FileTree& files);
 
 /// Reads those files. `backup` has the stacks. corrupt: names the file and the value.
@@ -43,5 +44,8 @@ VolumeTable volumes_of_stacks(const VolumeTable& saved, const std::set<std::stri
 /// The edit that adds the saved volumes which the cluster does not know, by name or by storage. It
 /// changes no existing row or alias, because the cluster's record is the newer one.
 VolumeChanges plan_volume_restore(const State& state, const VolumeTable& saved);
+
+/// The commands that give the saved policies to the volumes that have none.
+std::vector<SetVolumePolicy> plan_policy_restore(const State& state, const VolumeTable& saved);
 
 }  // namespace container

@@ -24,6 +24,7 @@
 #include "containers/model/state/settings.h"
 #include "containers/model/state/stack_inputs.h"
 #include "containers/model/storage/ceph_row.h"
+#include "containers/model/volume_backups/backup_state.h"
 #include "containers/model/volumes/volume_commands.h"
 
 namespace container {
@@ -398,7 +399,8 @@ using Command = std::variant<
     WithdrawFloatingIp, ReleaseFloatingIp, GrantFloatingIp, RestartService, SetUpdatePhase,
     ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount, RequestFence, BeginFence,
     CompleteFence, ReleaseFencedClaims, ChangeVolumes, ReportVolumes, SetStopped, BeginVolumeJob,
-    EndVolumeJob, AttemptVolumeJob, SettleVolume, SetCeph>;
+    EndVolumeJob, AttemptVolumeJob, SettleVolume, SetCeph, SetVolumeBackupSettings, SetVolumePolicy,
+    CompleteVolumeBackup, FailVolumeBackup, ReportRetention>;
 
 }  // namespace container
 

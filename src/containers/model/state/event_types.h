@@ -78,10 +78,13 @@ inline constexpr EventType kEventTypes[] = {
     {"update-completed", "the {operation} of {stack}.{service} {}"},
     {"update-paused", "the {operation} of {stack}.{service} {}"},
     {"update-resumed", "the {operation} of {stack}.{service} {}"},
+    {"volume-backups-resumed", "an operator resumed the backups of volume {}"},
     {"volume-exported", "an operator exported volume {}"},
     {"volume-job-failed", "the {operation} of volume {}"},
     {"volume-left-behind", "{instance} starts on node {node} without the data of volume {}"},
     {"volume-moved", "an operator moved volume {}", InBackup::yes},
+    {"volume-policy-changed", "an operator changed the backup method or quota of volume {}",
+     InBackup::yes},
     {"volume-removed", "volume {}", InBackup::yes},
     {"volume-replaced", "new data replaced volume {}", InBackup::yes},
 };

@@ -43,5 +43,7 @@ inline constexpr auto kUploadStore = since(9, "storing uploads outside the comma
 inline constexpr auto kComposeParity = since(10, "this compose feature");
 /// State::ceph and SetCeph.
 inline constexpr auto kOwnStorage = since(10, "storage on the nodes' own disks");
+/// State::volume_backups, VolumeTable::policies, their commands, and backup and restore jobs.
+inline constexpr auto kVolumeBackups = since(10, "a volume backup or quota");
 
 }  // namespace container::feature

@@ -28,6 +28,7 @@
 #include "containers/model/state/settings.h"
 #include "containers/model/state/stack_inputs.h"
 #include "containers/model/storage/ceph_row.h"
+#include "containers/model/volume_backups/backup_state.h"
 #include "containers/model/volumes/volume_job.h"
 
 namespace container {
@@ -226,6 +227,7 @@ struct State {
   VolumeTable volumes;
   std::map<core::Index, VolumeJob> volume_jobs;
   CephRow ceph;
+  VolumeBackups volume_backups;
   bool operator==(const State&) const = default;
 };
 

@@ -53,17 +53,6 @@ Storage storage_on(const State& state, const VolumeKey& key, const std::string& 
   return {drive, path};
 }
 
-/// The members by the number of their instances.
-Words nodes_by_load(const State& state) {
-  std::map<core::NodeId, std::size_t> counts;
-  for (const auto& [key, row] : state.instances) counts[row.node] += 1;
-  std::multimap<std::size_t, std::string> ordered;
-  for (const auto& [id, node] : state.nodes) ordered.emplace(counts[id], node.name);
-  Words names;
-  for (const auto& [count, name] : ordered) names.push_back(name);
-  return names;
-}
-
 bool node_has_drive(const State& state, const std::string& node, const std::string& drive) {
   const auto member = state.nodes.find(member_named(state, node));
   return member != state.nodes.end() && member->second.facts.drives.contains(drive);
@@ -90,6 +79,16 @@ core::Result<std::vector<VolumeTransfer>> transfers_to_drive(const State& state,
 }
 
 }  // namespace
+
+Words nodes_by_load(const State& state) {
+  std::map<core::NodeId, std::size_t> counts;
+  for (const auto& [key, row] : state.instances) counts[row.node] += 1;
+  std::multimap<std::size_t, std::string> ordered;
+  for (const auto& [id, node] : state.nodes) ordered.emplace(counts[id], node.name);
+  Words names;
+  for (const auto& [count, name] : ordered) names.push_back(name);
+  return names;
+}
 
 core::Result<Storage> parse_storage(const std::string& address) {
   if (!address.starts_with(kDriveScheme)) {

@@ -22,4 +22,7 @@ core::Result<std::vector<VolumeTransfer>> candidate_transfers(const State& state
                                                               const VolumeKey& key,
                                                               const std::string& to);
 
+/// The members by the number of their instances.
+Words nodes_by_load(const State& state);
+
 }  // namespace container

@@ -38,32 +38,13 @@ std::string volume_name_hint(const State& state, const std::string& word) {
   return fmt::format("use the name of that bind's volume: {}", fmt::join(names, " or "));
 }
 
-core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& request) {
-  const std::string name = volume_at(state.volumes, request.volume);
-  Words nodes;
-  for (const auto& [key, row] : copies_of(state.volumes, name)) {
-    if (key.node == request.node) return key;
-    nodes.push_back(key.node);
+core::Result<void> check_job_capacity(const State& state) {
+  const auto running = std::ranges::count_if(
+      state.volume_jobs, [](const auto& entry) { return entry.second.is_running(); });
+  if (static_cast<std::size_t>(running) >= kMaxRunningVolumeJobs) {
+    return refuse_job("{} volume jobs are running already; see `clouduler volume jobs`", running);
   }
-  if (!nodes.empty() && !request.node.empty() && !nodes.front().empty()) {
-    const bool is_down = !find_access_problem(state, nodes.front(), Storage()).empty();
-    return core::fail(
-        core::Errc::not_found,
-        fmt::format("volume '{:.250}' is recorded on node {}, not on node {:.250}", request.volume,
-                    fmt::join(nodes, ", "), request.node),
-        is_down ? fmt::format("if node {0} is lost for good, first run `clouduler node rm {0}`",
-                              nodes.front())
-                : fmt::format("pass --node {}", nodes.front()));
-  }
-  if (nodes.empty() || !request.node.empty()) {
-    return core::fail(core::Errc::not_found,
-                      fmt::format("volume '{:.250}' does not exist{}", request.volume,
-                                  nodes.empty() ? "" : " on node " + request.node.substr(0, 250)),
-                      volume_name_hint(state, request.volume));
-  }
-  if (nodes.size() == 1) return VolumeKey{name, nodes.front()};
-  return refuse_job("volume {} has copies on the nodes {}; select one with --node", name,
-                    fmt::join(nodes, ", "));
+  return {};
 }
 
 core::Result<void> check_job_phase(const State& state, const VolumeKey& key, JobKind kind) {
@@ -194,7 +175,7 @@ core::Result<State> forecast_job(State after, VolumeJob job) {
     after.applied = next(after.applied);
     return outcome.holds();
   };
-  const EndVolumeJob end{next(after.applied), job.kind != JobKind::export_archive};
+  const EndVolumeJob end{next(after.applied), !job.only_reads()};
   const bool has_begun = run(BeginVolumeJob{job, after.applied});
   while (!after.leaving.empty()) forget(after, after.leaving.begin());
   if (!has_begun || !run(end)) {
@@ -258,7 +239,8 @@ core::Result<void> check_users_restart(const State& state, const VolumeJob& job)
 
 core::Result<VolumeJob> finish_job_plan(const State& state, VolumeJob job) {
   const VolumeTransfer& first = job.transfers.front();
-  job.worker = choose_node(state, destination_of(first), first.to, first.volume.node);
+  const std::string preferred = job.worker.empty() ? first.volume.node : job.worker;
+  job.worker = choose_node(state, destination_of(first), first.to, preferred);
   if (const std::string problem = find_job_problem(state, job); !problem.empty()) {
     return refuse_job("cannot {} volume {}: {}", name_of(job.kind), first.volume.name, problem);
   }
@@ -372,13 +354,71 @@ core::Result<VolumeTransfer> import_transfer(const State& state, VolumeJobReques
 
 }  // namespace
 
+core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& request) {
+  const std::string name = volume_at(state.volumes, request.volume);
+  Words nodes;
+  for (const auto& [key, row] : copies_of(state.volumes, name)) {
+    if (key.node == request.node) return key;
+    nodes.push_back(key.node);
+  }
+  if (!nodes.empty() && !request.node.empty() && !nodes.front().empty()) {
+    const bool is_down = !find_access_problem(state, nodes.front(), Storage()).empty();
+    return core::fail(
+        core::Errc::not_found,
+        fmt::format("volume '{:.250}' is recorded on node {}, not on node {:.250}", request.volume,
+                    fmt::join(nodes, ", "), request.node),
+        is_down ? fmt::format("if node {0} is lost for good, first run `clouduler node rm {0}`",
+                              nodes.front())
+                : fmt::format("pass --node {}", nodes.front()));
+  }
+  if (nodes.empty() || !request.node.empty()) {
+    return core::fail(core::Errc::not_found,
+                      fmt::format("volume '{:.250}' does not exist{}", request.volume,
+                                  nodes.empty() ? "" : " on node " + request.node.substr(0, 250)),
+                      volume_name_hint(state, request.volume));
+  }
+  if (nodes.size() == 1) return VolumeKey{name, nodes.front()};
+  return refuse_job("volume {} has copies on the nodes {}; select one with --node", name,
+                    fmt::join(nodes, ", "));
+}
+
+core::Result<VolumeTransfer> plan_filling_transfer(const State& state, const VolumeKey& key,
+                                                   const std::string& node) {
+  VolumeJobRequest request{.kind = JobKind::import_archive, .volume = key.name, .node = node};
+  const auto row = state.volumes.rows.find(key);
+  core::Result<VolumeTransfer> one;
+  if (row == state.volumes.rows.end() || node == key.node) {
+    one = import_transfer(state, std::move(request));
+  } else {  // Unlike an import, the caller has selected one of several lost copies.
+    one = VolumeTransfer{key, node, row->second.storage};
+    TRY_VOID(check_job_phase(state, key, JobKind::import_archive));
+    for (const InstanceKey& user : current_users(state, key)) {
+      TRY_VOID(check_user_can_follow(state, *one, user));
+    }
+    TRY_VOID(check_import_joins_group(state, *one));
+  }
+  if (one) TRY_VOID(check_transfer(state, *one));
+  return one;
+}
+
+core::Result<VolumeJob> check_planned_job(const State& state, VolumeJob job) {
+  TRY_VOID(check_job_capacity(state));
+  if (job.transfers.size() > kMaxVolumeTransfers) {
+    return refuse_job("the {} of volume {} includes {} volumes, and the limit is {}",
+                      name_of(job.kind), job.transfers.front().volume.name, job.transfers.size(),
+                      kMaxVolumeTransfers);
+  }
+  for (const VolumeTransfer& one : job.transfers) {
+    if (!job.only_reads()) break;
+    TRY_VOID(check_job_phase(state, one.volume, job.kind));
+    if (!job.is_live) TRY_VOID(check_not_nested(state, one.volume, one.to));
+  }
+  return finish_job_plan(state, std::move(job));
+}
+
 core::Result<VolumeJob> plan_volume_job(const State& state, const VolumeJobRequest& request) {
   TRY_VOID(state.cluster.require(feature::kVolumeRows.named("copying a volume")));
-  const auto running = std::ranges::count_if(
-      state.volume_jobs, [](const auto& entry) { return entry.second.is_running(); });
-  if (static_cast<std::size_t>(running) >= kMaxRunningVolumeJobs) {
-    return refuse_job("{} volume jobs are running already; see `clouduler volume jobs`", running);
-  }
+  TRY_VOID(check_job_capacity(state));
   if (request.kind == JobKind::move) return plan_move_job(state, request);
   VolumeJob job{.kind = request.kind, .is_live = request.is_live};
   if (request.kind == JobKind::export_archive) {

@@ -24,6 +24,17 @@ struct VolumeJobRequest {
 /// refused unless the scheduler would place the volume's users again afterwards.
 core::Result<VolumeJob> plan_volume_job(const State& state, const VolumeJobRequest& request);
 
+/// The copy that the request's `volume` and `node` select.
+core::Result<VolumeKey> select_copy(const State& state, const VolumeJobRequest& request);
+
+/// The transfer that fills a copy with new data on `node`. The copy need not exist.
+core::Result<VolumeTransfer> plan_filling_transfer(const State& state, const VolumeKey& key,
+                                                   const std::string& node);
+
+/// Makes the checks of plan_volume_job() for a job whose transfers are given, and chooses its
+/// worker. A `worker` that is set is preferred.
+core::Result<VolumeJob> check_planned_job(const State& state, VolumeJob job);
+
 /// The running move that fulfils the request already; 0: there is none.
 core::Index find_same_move(const State& state, const VolumeJobRequest& request);
 

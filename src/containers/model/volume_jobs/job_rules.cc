@@ -49,6 +49,8 @@ const char* name_of(VolumeJob::Kind kind) {
     case VolumeJob::Kind::import_archive: return "import";
     case VolumeJob::Kind::export_archive: return "export";
     case VolumeJob::Kind::follow_source: return "update";
+    case VolumeJob::Kind::backup: return "backup";
+    case VolumeJob::Kind::restore: return "restore";
   }
   return "unknown";
 }

@@ -10,6 +10,7 @@
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/instance_key.h"
 #include "containers/model/volumes/storage.h"
+#include "containers/model/volumes/volume_policy.h"
 
 namespace container {
 
@@ -89,6 +90,7 @@ struct VolumeTable {
   VolumeRows rows = {};
   /// The volume's name for each address that is not itself that name. See address_of().
   Texts aliases = {};
+  std::map<std::string, VolumePolicy> policies = {};  // By the volume's name.
   bool operator==(const VolumeTable&) const = default;
 };
 

@@ -7,6 +7,7 @@
 #include "containers/model/placement/runs.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volume_backups/backup_records.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -220,6 +221,7 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
   if (changes.empty()) return;
   for (const VolumeKey& key : changes.retired) withdraw_volume_users(state, key);
   for (const VolumeKey& key : changes.dropped) withdraw_volume_users(state, key);
+  track_volume_changes(state, changes, at_ms);
   edit_volumes(state.volumes, changes, state.cluster.identity, next(state.applied));
   for (const auto& [key, row] : changes.put) forget_drive_mounts(state, key, row);
   for (auto& [name, stack] : state.stacks) {

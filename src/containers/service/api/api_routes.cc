@@ -10,6 +10,7 @@
 #include "containers/service/api/backup_changes.h"
 #include "containers/service/api/changes.h"
 #include "containers/service/api/file_request.h"
+#include "containers/service/api/json/backups_json.h"
 #include "containers/service/api/network/network_json.h"
 #include "containers/service/api/network/network_routes.h"
 #include "containers/service/api/network/network_settings_json.h"
@@ -26,6 +27,8 @@
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/storage/storage_routes.h"
 #include "containers/service/modules/storage/storage_status.h"
+#include "containers/service/modules/volume_backups/backup_routes.h"
+#include "containers/service/modules/volume_backups/policy_routes.h"
 #include "containers/service/modules/volume_jobs/job_routes.h"
 #include "containers/service/modules/volumes/volume_restore.h"
 #include "containers/service/modules/volumes/volumes_module.h"
@@ -353,7 +356,8 @@ Section storage_section() {
     {kPost, "/v1/volumes", kOperator, kListenerLimit, with<restore_volume_rows>,
      "Adds up to 10,000 volume records from a backup, as `missing` or `retired`. A volume that "
      "the cluster already has keeps its record.",
-     {.request = "{volumes:[SavedVolume], aliases?:{*:str}, dry_run?:bool}",
+     {.request = "{volumes:[SavedVolume], aliases?:{*:str}, policies?:{*:SavedPolicy}, "
+                 "dry_run?:bool}",
       .response = "{change:Change, added:[{name:str, location:str}], warnings:[str]}"}},
     {kDelete, "/v1/volumes/{name}", kOperator, kListenerLimit, with<remove_volume>,
      "Deletes a volume's data and then its record. Returns 409 if the volume is in use or the "
@@ -362,7 +366,7 @@ Section storage_section() {
      {.query = "{node?:str, confirm?:str, forget?:'true'|'false'}",
       .response = "{removed:str, node:str, location?:str, forgotten?:bool, warnings?:[str]}"}},
     {kRead, "/v1/volume-jobs", kViewer, kNoBody, from_view<volume_jobs_json>,
-     "Lists the running moves, imports and exports, and the 100 that ended last.",
+     "Lists the running jobs, the 100 backups that ended last, and 100 other ended jobs.",
      {.response = "{jobs:[VolumeJob]}"}},
     {kPost, "/v1/volume-jobs", kOperator, kListenerLimit, with<begin_volume_job>,
      "Begins a move, an import or an export, and stops the job's `instances`. A move without "
@@ -424,6 +428,51 @@ Section own_storage_section() {
   }};
 }
 
+Section volume_backup_section() {
+  return {"Volume backups and quotas", {
+    {kRead, "/v1/volume-backups", kViewer, kNoBody, from_view<volume_backups_json>,
+     "Returns each volume's method and last backup, and the running backup `job`. One job backs "
+     "up the volumes that have the same `group`.",
+     {.response = "{repository:str|null, job:uint|null, volumes:[{name:str, node:str, stack:str, "
+                  "group:uint|null, backup:VolumeBackup}], warnings:[str]}"}},
+    {kPost, "/v1/volume-backups", kOperator, kListenerLimit, with<begin_volume_backup>,
+     "Begins the backup of the volume's group. Returns 409 while another backup is running.",
+     {.request = "{volume:str, node?:str}", .response = "VolumeJob"}},
+    {kPut, "/v1/volume-backups/repository", kOperator, kListenerLimit, with<set_backup_repository>,
+     "Opens or creates a restic repository, stores its secrets, and turns backups on. An omitted "
+     "secret keeps its value. Warns about nodes that cannot open the repository.",
+     {.request = "{repository:str, password?:str, s3_credentials?:str, create?:bool}",
+      .response = "VolumeBackupSettings"}},
+    {kRead, "/v1/volume-backups/snapshots", kViewer, kNoBody, with<list_volume_snapshots>,
+     "Lists the snapshots in the repository, oldest first.",
+     {.response = "{snapshots:[{id:str, time:str|null, volume:str, node:str, stack:str, "
+                  "cluster:str}]}"}},
+    {kPost, "/v1/volume-backups/restore-plan", kOperator, kListenerLimit,
+     with<plan_volume_restore_request>,
+     "Chooses the snapshots for a restore of `volumes`, of a `stack`, or of `all` missing and "
+     "paused volumes. It changes nothing.",
+     {.request = "{volumes?:[str], stack?:str, all?:bool, snapshot?:str, node?:str}",
+      .response = "{groups:[{volumes:[RestoredVolume]}], warnings:[str]}"}},
+    {kPost, "/v1/volume-backups/restore", kOperator, kListenerLimit, with<begin_volume_restore>,
+     "Begins the restore of one group of a plan. `node` is the new node of volumes whose node is "
+     "not a member. Returns 409 without `replace` if a volume has data.",
+     {.request = "{volumes:[RestoredVolume], node?:str, replace?:bool}", .response = "VolumeJob"}},
+    {kPut, "/v1/volumes/{name}/backup-method", kOperator, kListenerLimit, with<set_backup_method>,
+     "Chooses how the volume is backed up.",
+     {.request = "{method:'snapshot'|'stop'|'command'|'none', command?:[str], service?:str}",
+      .response = "{name:str}"}},
+    {kPost, "/v1/volumes/{name}/resume-backups", kOperator, kListenerLimit,
+     with<resume_volume_backups>, "Ends the pause of the volume's backups without a restore.",
+     {.request = "{}", .response = "{name:str}"}},
+    {kPut, "/v1/volumes/{name}/quota", kOperator, kListenerLimit, with<set_volume_quota>,
+     "Sets the quota of a volume on a cephfs drive. `null` removes it.",
+     {.request = "{bytes:uint|null}", .response = "VolumeQuota"}},
+    {kRead, "/v1/volume-quotas", kViewer, kNoBody, with<list_volume_quotas>,
+     "Lists the volumes that have a quota, with their usage.",
+     {.response = "{quotas:[VolumeQuota]}"}},
+  }};
+}
+
 Section image_section() {
   return {"Images and registries", {
     {kRead, "/v1/images/{id}", kViewer, kNoBody, with<show_image>,
@@ -468,6 +517,11 @@ Section settings_section() {
     {kSet, "/v1/settings/volumes", kOperator, kListenerLimit, with<set_volume_settings>,
      "Sets the default drive. Warns if no node has the drive.",
      {.request = "{default_drive:str}", .response = "{default_drive:str, warnings?:[str]}"}},
+    {kRead, "/v1/settings/volume_backups", kViewer, kNoBody, from_view<backup_settings_json>,
+     "Returns the settings of volume backups.", {.response = "VolumeBackupSettings"}},
+    {kSet, "/v1/settings/volume_backups", kOperator, kListenerLimit, with<set_backup_settings>,
+     "Changes any of those settings atomically. An empty `repository` turns backups off.",
+     {.request = "{*:str}", .response = "VolumeBackupSettings"}},
     {kRead, "/v1/settings/network", kViewer, kNoBody, from_view<network_settings_json>,
      "Returns the network settings. Warns if the range overlaps a node's route. `floating_ip` "
      "is an empty string if there is none.", {.response = "NetworkSettings"}},
@@ -541,8 +595,9 @@ const Router<ContainerApi>& container_router() {
        .schemas = container_schemas()},
       {cluster_section(), node_section(), stack_section(), service_section(), instance_section(),
        monitoring_section(), network_section(), file_section(), storage_section(),
-       own_storage_section(), image_section(), settings_section(), backup_section(),
-       token_routes<ContainerApi>("/v1/access", "/v1/access/{name...}"), fallback_section()});
+       own_storage_section(), volume_backup_section(), image_section(), settings_section(),
+       backup_section(), token_routes<ContainerApi>("/v1/access", "/v1/access/{name...}"),
+       fallback_section()});
   return router;
 }
 

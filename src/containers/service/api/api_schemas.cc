@@ -44,7 +44,8 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "images?:{*:str}, pull?:bool, "
     "dry_run?:bool, resolve_images?:bool, unbuilt?:[str], new_volumes?:[str], "
     "adopt_volumes?:[str], allow_foreign_writers?:[str], stopped?:bool, "
-    "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}}}"},
+    "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}, "
+    "policies?:{*:SavedPolicy}}}"},
   {"VolumeChoices", "{new_volumes?:[str], adopt_volumes?:[str], allow_foreign_writers?:[str]}"},
   {"VolumeOutcome", "{name:str, action:'kept'|'adopted'|'new'|'left-behind'|'missing', "
     "location:str|null, text:str, source?:str, source_action?:'follow'|'keep', services?:[str], "
@@ -103,8 +104,18 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "users?:[str], target?:str, image?:str, seed_source?:str, seed_digest?:str, inferred?:bool, "
     "driver?:bool, "
     "retired?:bool}"},
+  {"SavedPolicy", "{method?:str, command?:[str], service?:str, quota_bytes?:uint}"},
+  {"VolumeBackup", "{state:'off'|'unset'|'paused'|'pending'|'ok'|'failed'|'overdue', "
+    "method:'unset'|'snapshot'|'stop'|'command'|'none', command:[str], last_at:str|null, "
+    "snapshot:str|null, bytes:uint|null, next_at:str|null, error:str|null}"},
+  {"VolumeBackupSettings", "{repository:str, repository_id:str, restored_from:str, interval:str, "
+    "at:str, freeze_timeout:str, keep_last:str, keep_hourly:str, keep_daily:str, keep_weekly:str, "
+    "keep_monthly:str, keep_yearly:str, warnings?:[str]}"},
+  {"RestoredVolume", "{name:str, node?:str, snapshot:str, time?:str|null, cluster?:str}"},
+  {"VolumeQuota", "{name:str, quota_bytes:uint|null, used_bytes:uint|null, problem:str|null}"},
   {"VolumeJob", "{id:uint, kind:str, state:'running'|'switching'|'done'|'failed', worker:str, "
-    "volumes:[{name:str, location:str, old_copy:str|null}], error:str|null, warnings:[str], "
+    "volumes:[{name:str, location:str, old_copy:str|null, snapshot?:str}], error:str|null, "
+    "warnings:[str], "
     "changed_at:str|null, instances?:[str], replaces_data?:bool, "
     "step?:'waiting'|'stopping'|'copying'|'verifying', bytes?:uint, problem?:str|null}"},
   {"Drive", "{name:str, replicated:bool, default:bool, fence:'none'|'command'|'cephfs', "
@@ -121,7 +132,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Settings", "{node_timeout:str, fence_timeout:str, probe_interval:str, stop_grace:str, "
     "handover:'safe'|'prompt', drive_timeout:str, version:uint, graces:[{service:str, "
     "stop_grace:str}], warnings:[str], unfenced_drives:[str], volumes?:{default_drive:str}, "
-    "network?:NetworkSettings}"},
+    "network?:NetworkSettings, volume_backups?:VolumeBackupSettings}"},
   {"NetworkSettings", "{enabled:bool, port_mode:PortMode, range:str, subnet_prefix:uint, "
     "tunnel_port:uint, mtu:uint|'auto', floating_ip:str, warnings:[str], notes?:[str]}"},
   {"Backup", "{state:'off'|'saved'|'waiting'|'failing', url:str|null, branch:str|null, "

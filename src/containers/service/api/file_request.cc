@@ -8,6 +8,7 @@
 #include "base/core/encoding/base64.h"
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
+#include "containers/model/volume_backups/backup_settings.h"
 
 namespace drivers {
 namespace {
@@ -78,6 +79,10 @@ ApiTask remove_kept_file(ApiCall& call, bool is_secret) {
   const auto users = users_of(*call.service.view(), file);
   if (!users.empty()) {
     co_return fail(Errc::conflict, fmt::format("{} is used by {}", what, fmt::join(users, ", ")));
+  }
+  if (is_backup_secret(*call.service.view(), file)) {
+    co_return fail(Errc::conflict, what + " is used by volume backups",
+                   "turn them off with `clouduler settings set volume_backups.repository=`");
   }
   container::RemoveFile command{.file = file, .at_ms = call.timers.wall_now()};
   CO_TRY_VOID(co_await call.propose(std::move(command), what));

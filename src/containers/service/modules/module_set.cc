@@ -8,14 +8,15 @@
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/storage/storage_module.h"
+#include "containers/service/modules/volume_backups/volume_backups_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 
 namespace drivers {
 
 std::vector<Module*> ModuleSet::all() const {
-  std::vector<Module*> modules{exec,   logs, stats,       images,  volumes,
-                               drives, run,  volume_jobs, network, storage};
+  std::vector<Module*> modules{exec, logs,        stats,   images,  volumes,       drives,
+                               run,  volume_jobs, network, storage, volume_backups};
   std::erase(modules, nullptr);
   return modules;
 }

@@ -13,6 +13,7 @@ class VolumesModule;
 class DrivesModule;
 class RunModule;
 class VolumeJobsModule;
+class VolumeBackupsModule;
 class NetworkModule;
 class StorageModule;
 
@@ -29,6 +30,7 @@ struct ModuleSet {
   VolumeJobsModule* volume_jobs = nullptr;
   NetworkModule* network = nullptr;
   StorageModule* storage = nullptr;
+  VolumeBackupsModule* volume_backups = nullptr;
 
   std::vector<Module*> all() const;
 };

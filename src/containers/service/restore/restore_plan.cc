@@ -90,6 +90,14 @@ RestoreStep volumes_step(const container::VolumeTable& volumes) {
           .body = volumes_object(volumes)};
 }
 
+RestoreStep volume_backups_step(const container::Backup& backup) {
+  RestoreStep step{.what = "settings of volume backups",
+                   .target = "/v1/settings/volume_backups",
+                   .body = backup.volume_backups};
+  step.body["restored_from"] = core::text_of(backup.stamp.cluster);
+  return step;
+}
+
 /// Orders stacks so that each one finds the cluster networks that it joins.
 class StackOrder {
  public:
@@ -238,6 +246,10 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
   const container::VolumeTable volumes =
       stacks.empty() ? backup.volumes : volumes_of_stacks(backup.volumes, stacks);
   if (!volumes.rows.empty()) steps.push_back(volumes_step(volumes));
+  // After the volumes, whose backups are paused from the moment that the cluster has their rows.
+  if (stacks.empty() && !backup.volume_backups.empty()) {
+    steps.push_back(volume_backups_step(backup));
+  }
   StackOrder order(backup, stacks, steps);
   for (const auto& [name, network] : backup.networks) {
     if (stacks.empty() && network.is_standalone) order.add_network(name);
@@ -256,8 +268,8 @@ container::Words missing_volume_lines(const ApiJson& response) {
   }
   if (lines.empty() || !json_field::flag(response, "stopped")) return {};
   lines.push_back(fmt::format(
-      "To restore the data, run `clouduler volume import NAME -i FILE` for each volume, and then "
-      "`clouduler stack start {}`",
+      "To restore the data, run `clouduler volume restore --all` or, for each volume, `clouduler "
+      "volume import NAME -i FILE`, and then `clouduler stack start {}`",
       json_field::text(response, "name")));
   lines.push_back(
       fmt::format("To start with empty volumes instead, run `clouduler stack start {}{}`",

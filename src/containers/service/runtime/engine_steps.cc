@@ -330,6 +330,7 @@ void EngineSteps::note_guard(const std::vector<ports::FenceGuard::Watched>& watc
     Guarded& known = guarded_.try_emplace(one.run).first->second;
     if (one.is_populated && !known.was_populated) has_stray_run_ = false;
     known.is_populated = one.is_populated;
+    known.is_recovering = one.is_recovering;
     known.was_populated = known.was_populated || one.is_populated;
     known.is_doomed = known.is_doomed || one.is_killed;
     if (one.is_killed && !one.is_populated && !known.is_stray) killed_.insert(one.run);
@@ -427,6 +428,22 @@ Task<void> EngineSteps::sweep_files(std::vector<Found> found) {
   }
 }
 
+Found::Health EngineSteps::failing_health(const Found& found) const {
+  const auto guarded = guarded_.find(found.start);
+  if (guarded == guarded_.end() || !guarded->second.is_recovering) return Found::Health::unhealthy;
+  const container::StatePtr view = view_();
+  const auto row = view->instances.find(found.run.instance);
+  // A run that is being replaced has no report, and may still be serving.
+  if (row == view->instances.end() || row->second.seen.container != found.id) {
+    return view->leaving.contains(found.run) ? Found::Health::healthy : Found::Health::starting;
+  }
+  switch (row->second.seen.state) {
+    case container::RunState::running: return Found::Health::healthy;
+    case container::RunState::unhealthy: return Found::Health::unhealthy;
+    default: return Found::Health::starting;
+  }
+}
+
 Found EngineSteps::found(const ports::ContainerSeen& seen) const {
   using State = ports::ContainerSeen::State;
   using Health = ports::ContainerSeen::Health;
@@ -476,7 +493,7 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
     case Health::none: found.health = Found::Health::none; break;
     case Health::starting: found.health = Found::Health::starting; break;
     case Health::healthy: found.health = Found::Health::healthy; break;
-    case Health::unhealthy: found.health = Found::Health::unhealthy; break;
+    case Health::unhealthy: found.health = failing_health(found); break;
   }
   return found;
 }

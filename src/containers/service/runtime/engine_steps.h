@@ -121,6 +121,8 @@ class EngineSteps {
   ports::Task<void> forget(std::string start);
 
   struct Guarded;
+  /// The health of a container whose check fails. A freeze makes it fail, and changes nothing.
+  container::Found::Health failing_health(const container::Found& found) const;
   bool keeps_grace(const std::string& start, const Guarded& guarded) const;
 
   /// What the guard knows of a start.
@@ -132,6 +134,7 @@ class EngineSteps {
     bool is_stray = false;   // for so long that no kill of the guard's will end it.
     bool is_doomed = false;  // The guard kills whatever is in it.
     bool is_populated = false;
+    bool is_recovering = false;  // From a freeze.
   };
 
   const ContainerNodePorts& ports_;

@@ -15,6 +15,8 @@
 #include "containers/model/state/format.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
+#include "containers/model/volume_backups/backup_schedule.h"
+#include "containers/service/api/json/backups_json.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/network/network_json.h"
 #include "containers/service/api/network/network_settings_json.h"
@@ -177,6 +179,9 @@ ApiJson nodes_json(const ApiMoment& moment) {
   ApiJson warnings = voter_warnings(*moment.view);
   for (const std::string& warning : network_warnings(*moment.view)) warnings.push_back(warning);
   for (const std::string& warning : moment.view->ceph.warnings) warnings.push_back(warning);
+  for (const std::string& warning : volume_backup_warnings(*moment.view, moment.wall_ms)) {
+    warnings.push_back(warning);
+  }
   return ApiJson{{"nodes", std::move(list)}, {"warnings", std::move(warnings)}};
 }
 
@@ -278,6 +283,9 @@ ApiJson settings_json(const State& state) {
   ApiJson json = failover_settings_json(state);
   json["volumes"] = volume_settings_json(state);
   json["network"] = network_settings_json(state);
+  if (state.cluster.supports(container::feature::kVolumeBackups)) {
+    json["volume_backups"] = backup_settings_json(state);
+  }
   return json;
 }
 

@@ -10,6 +10,7 @@
 #include "containers/ports/volume_copies.h"
 #include "containers/service/modules/module.h"
 #include "containers/service/modules/volume_jobs/job_messages.h"
+#include "containers/service/modules/volume_jobs/repository_work.h"
 
 namespace drivers {
 
@@ -17,6 +18,7 @@ namespace drivers {
 inline constexpr core::Time kJobCallWait = std::chrono::seconds(3);
 /// How long a job waits for a node, a drive or its client. Its volumes' users are down meanwhile.
 inline constexpr core::Time kJobStallTimeout = std::chrono::seconds(60);
+inline constexpr std::size_t kMaxJobErrorBytes = 2000;  // Errors quote file names, and are stored.
 
 /// The node as the parts of VolumeJobsModule use it, on the logic thread.
 class JobContext : public ModuleContext {
@@ -54,6 +56,7 @@ class JobContext : public ModuleContext {
   bool has_tasks() const { return !tasks_.empty(); }
 
   ports::VolumeCopies& copies;
+  RepositoryWork* repository_work = nullptr;  // Null: backups and restores fail on this node.
 
  private:
   ports::Task<void> run_task(std::string key, ports::Task<void> task, Condition is_obsolete);

@@ -81,6 +81,7 @@ ApiJson volume_job_json(const State& state, core::Index id, const VolumeJob& job
     volumes.push_back({{"name", one.volume.name},
                        {"location", location_text(destination_of(one), one.to)},
                        {"old_copy", text_or_null(has_old_copy ? old.name : "")}});
+    if (!one.snapshot.empty()) volumes.back()["snapshot"] = one.snapshot;
   }
   return {{"id", core::raw(id)},
           {"kind", name_of(job.kind)},
@@ -90,32 +91,6 @@ ApiJson volume_job_json(const State& state, core::Index id, const VolumeJob& job
           {"error", text_or_null(job.why)},
           {"warnings", job.warnings},
           {"changed_at", time_json(job.changed_ms)}};
-}
-
-/// Adds the instances that the job stops, or that start again after it.
-ApiJson with_job_instances(const State& state, core::Index id, const VolumeJob& job) {
-  std::set<std::string> names;
-  for (const container::VolumeTransfer& one : job.transfers) {
-    if (job.is_live) break;
-    const bool has_moved = job.phase == VolumeJob::Phase::done;
-    for (const auto& user : instances_using(state, has_moved ? destination_of(one) : one.volume)) {
-      if (!is_stopped(state.stacks.at(user.stack), user.service)) names.insert(text_of(user));
-    }
-  }
-  ApiJson json = volume_job_json(state, id, job);
-  json["instances"] = names;
-  return json;
-}
-
-/// Whether an import would replace data. A volume in use counts, because its users may write yet.
-bool replaces_volume_data(const State& state, const VolumeJob& job,
-                          const container::StorageState& found) {
-  const auto row = state.volumes.rows.find(job.transfers[0].volume);
-  const bool is_present = row != state.volumes.rows.end() &&
-                          row->second.phase == container::VolumePhase::present &&
-                          !has_lost_data(row->second, found);
-  return job.kind == VolumeJob::Kind::import_archive &&
-         (is_present || (found.exists && !found.is_empty));
 }
 
 ApiTask propose_volume_job(JobContext& context, JobOptions options) {
@@ -133,7 +108,7 @@ ApiTask propose_volume_job(JobContext& context, JobOptions options) {
     CO_TRY(const auto found, co_await check_job_storage(context, job, JobStage::planned));
     const std::string name = job.transfers[0].volume.name;
     ApiJson json = with_job_instances(*view, core::Index{}, job);
-    json["replaces_data"] = replaces_volume_data(*view, job, found[0]);
+    json["replaces_data"] = job.fills() && replaces_volume_data(*view, job.transfers[0], found[0]);
     if (options.is_dry) co_return json;
     if (json["replaces_data"] == true && !options.may_replace) {
       co_return core::fail(Errc::conflict, fmt::format("volume {} has data", name),
@@ -201,6 +176,29 @@ JobContext& job_context_of(const ApiCall& call) {
 }
 
 }  // namespace
+
+ApiJson with_job_instances(const State& state, core::Index id, const VolumeJob& job) {
+  std::set<std::string> names;
+  for (const container::VolumeTransfer& one : job.transfers) {
+    if (job.is_live && job.backup.method != container::BackupMethod::stop) break;
+    const bool has_moved = job.phase == VolumeJob::Phase::done;
+    for (const auto& user : instances_using(state, has_moved ? destination_of(one) : one.volume)) {
+      if (!is_stopped(state.stacks.at(user.stack), user.service)) names.insert(text_of(user));
+    }
+  }
+  ApiJson json = volume_job_json(state, id, job);
+  json["instances"] = names;
+  return json;
+}
+
+bool replaces_volume_data(const State& state, const container::VolumeTransfer& transfer,
+                          const container::StorageState& found) {
+  const auto row = state.volumes.rows.find(transfer.volume);
+  const bool is_present = row != state.volumes.rows.end() &&
+                          row->second.phase == container::VolumePhase::present &&
+                          !has_lost_data(row->second, found);
+  return is_present || (found.exists && !found.is_empty);
+}
 
 Result<ApiTask> begin_volume_job(ApiCall& call) {
   TRY(JobOptions options, parse_job_options(call));

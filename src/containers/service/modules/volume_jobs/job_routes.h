@@ -13,6 +13,15 @@ ApiTask cancel_volume_job(ApiCall& call);
 ports::Task<void> read_volume_archive(ApiCall& call);
 core::Result<ApiTask> write_volume_archive(ApiCall& call);
 
+/// A job with the instances that it stops, or that start again after it.
+ApiJson with_job_instances(const container::State& state, core::Index id,
+                           const container::VolumeJob& job);
+
+/// Whether filling the volume would replace data. A volume in use counts, because its users may
+/// write yet.
+bool replaces_volume_data(const container::State& state, const container::VolumeTransfer& transfer,
+                          const container::StorageState& found);
+
 /// `GET /v1/nodes/NAME/volumes`.
 core::Result<ApiJson> list_holding_volumes(const ApiMoment& now, const ApiCall& call);
 

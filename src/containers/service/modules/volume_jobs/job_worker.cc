@@ -29,7 +29,6 @@ constexpr core::Time kJobRetryPause = std::chrono::seconds(1);
 constexpr core::Time kWriterStopTimeout = std::chrono::minutes(2);
 constexpr core::Time kChunkTimeout = std::chrono::minutes(5);
 constexpr core::Time kDigestTimeout = std::chrono::hours(24);  // It reads the whole volume.
-constexpr std::size_t kMaxJobErrorBytes = 2000;  // Errors quote file names, and are stored.
 
 std::string job_task_key(core::Index id) {
   return fmt::format("job {}", core::raw(id));
@@ -96,8 +95,8 @@ Task<void> JobWorker::run(WorkPtr work) {
     const VolumeJob* job = JobContext::running_job(*view, work->id);
     if (job == nullptr) co_return;
     work->job = *job;
-    const bool may_repeat =
-        job->kind == VolumeJob::Kind::move || job->kind == VolumeJob::Kind::follow_source;
+    const bool may_repeat = job->kind != VolumeJob::Kind::import_archive &&
+                            job->kind != VolumeJob::Kind::export_archive;
     if (job->attempt >= (may_repeat ? kMaxMoveAttempts : 1)) break;
     const container::Command next = container::AttemptVolumeJob{work->id, ++work->job.attempt};
     const auto outcome = co_await context_.service.propose(next);
@@ -133,7 +132,11 @@ Task<void> JobWorker::end(container::EndVolumeJob command) {
 
 Task<Result<void>> JobWorker::attempt(WorkPtr work) {
   const VolumeJob& job = work->job;
+  if (job.kind >= VolumeJob::Kind::backup && context_.repository_work == nullptr) {
+    co_return core::fail(Errc::conflict, "the node cannot use the backup repository");
+  }
   CO_TRY_VOID(co_await await_writers(work));
+  if (job.kind == VolumeJob::Kind::backup) co_return co_await back_up(work);
   CO_TRY(const auto states, co_await check_job_storage(context_, job, JobStage::running));
   if (job.kind == VolumeJob::Kind::move) {
     for (std::uint32_t i = 0; i < job.transfers.size(); ++i) {
@@ -144,6 +147,8 @@ Task<Result<void>> JobWorker::attempt(WorkPtr work) {
     CO_TRY_VOID(co_await deliver(work));
   } else if (job.kind == VolumeJob::Kind::follow_source) {
     CO_TRY(work->switches, co_await binds_.is_unmodified(job.transfers[0].volume, states[0]));
+  } else if (job.kind == VolumeJob::Kind::restore) {
+    CO_TRY_VOID(co_await restore(work, states));
   } else {
     CO_TRY_VOID(co_await receive(work, shape_to_stage(job.transfers[0], states[0])));
   }
@@ -267,6 +272,25 @@ Task<Result<JobReply>> JobWorker::write(JobCall call) {
   if (!work->has_all_input) work->inbox = std::move(call.bytes);
   work->changed.notify_all();
   co_return reply;
+}
+
+Task<Result<void>> JobWorker::back_up(WorkPtr work) {
+  work->switches = false;
+  CO_TRY(work->warnings,
+         co_await context_.repository_work->back_up(work->id, work->job, work->progress));
+  co_return Result<void>();
+}
+
+Task<Result<void>> JobWorker::restore(WorkPtr work, std::vector<container::StorageState> states) {
+  for (std::size_t i = 0; i < work->job.transfers.size(); ++i) {
+    const container::VolumeTransfer one = work->job.transfers[i];
+    const std::string staging = work->job.staging(i);
+    work->progress.step = JobProgress::Step::copying;
+    work->progress.problem = "restoring volume " + one.volume.name;
+    CO_TRY_VOID(
+        co_await context_.repository_work->stage(one, staging, shape_to_stage(one, states[i])));
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> JobWorker::deliver(WorkPtr work) {

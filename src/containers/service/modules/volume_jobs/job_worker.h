@@ -37,6 +37,9 @@ class JobWorker {
                                        ports::StagedShape shape);
   ports::Task<core::Result<void>> receive(WorkPtr work, ports::StagedShape shape);
   ports::Task<core::Result<void>> deliver(WorkPtr work);
+  ports::Task<core::Result<void>> back_up(WorkPtr work);
+  ports::Task<core::Result<void>> restore(WorkPtr work,
+                                          std::vector<container::StorageState> states);
 
   JobContext& context_;
   ArchiveSources& sources_;

@@ -32,8 +32,7 @@ Task<Result<StorageState>> check_job_source(JobContext& context, const VolumeJob
   const container::StatePtr view = context.service.view();
   const auto row = view->volumes.rows.find(one.volume);
   const container::Storage from = row == view->volumes.rows.end() ? one.to : row->second.storage;
-  const bool is_read =
-      job.kind == VolumeJob::Kind::move || job.kind == VolumeJob::Kind::export_archive;
+  const bool is_read = job.kind == VolumeJob::Kind::move || job.only_reads();
   StorageState found;
   if (!is_read && destination_of(one) != one.volume) co_return found;  // It has no data.
   const std::string own = core::text_of(view->cluster.identity);

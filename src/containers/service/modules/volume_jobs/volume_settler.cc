@@ -125,8 +125,7 @@ Task<Result<void>> VolumeSettler::rename(VolumeKey key, VolumeRow row) {
 
 void VolumeSettler::clean_up(const container::State& view, core::Index id) {
   const container::VolumeJob& job = view.volume_jobs.at(id);
-  const bool stages_data = job.kind == container::VolumeJob::Kind::move ||
-                           job.kind == container::VolumeJob::Kind::import_archive;
+  const bool stages_data = job.kind == container::VolumeJob::Kind::move || job.fills();
   if (cleaned_.contains(id) || !stages_data) return;
   for (std::size_t i = 0; i < job.transfers.size(); ++i) {
     const auto row = view.volumes.rows.find(destination_of(job.transfers[i]));

@@ -35,6 +35,16 @@ ApiJson restore_plan_json(const container::State& state, const container::Volume
           {"warnings", std::move(warnings)}};
 }
 
+ports::Task<core::Result<void>> propose_saved_policies(
+    const ApiCall& call, std::vector<container::SetVolumePolicy> commands) {
+  for (container::SetVolumePolicy& command : commands) {
+    command.at_ms = call.timers.wall_now();
+    const std::string subject = "volume " + command.volume;
+    CO_TRY_VOID(co_await call.propose(command, subject));
+  }
+  co_return core::Result<void>();
+}
+
 ApiTask propose_saved_rows(const ApiCall& call, container::VolumeTable saved, bool is_dry) {
   for (int attempt = 1;; ++attempt) {
     const container::StatePtr view = call.service.view();
@@ -43,9 +53,20 @@ ApiTask propose_saved_rows(const ApiCall& call, container::VolumeTable saved, bo
     const container::ChangeVolumes command{plan_volume_restore(*view, saved),
                                            call.timers.wall_now()};
     ApiJson response = restore_plan_json(*view, saved, command.changes);
-    if (is_dry || command.changes.empty()) co_return response;
-    CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
-    if (outcome.holds()) co_return response;
+    const auto policies = plan_policy_restore(*view, saved);
+    if (!policies.empty()) {
+      CO_TRY_VOID(view->cluster.require(container::feature::kVolumeBackups));
+      response["change"] = "new";
+    }
+    if (is_dry) co_return response;
+    cmdlog::Outcome outcome;
+    if (!command.changes.empty()) {
+      CO_TRY(outcome, co_await call.service.propose(command));
+    }
+    if (outcome.holds()) {
+      CO_TRY_VOID(co_await propose_saved_policies(call, policies));
+      co_return response;
+    }
     if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxRestoreAttempts) {
       co_return tl::unexpected(refusal(outcome.verdict, "the volumes"));
     }
@@ -56,7 +77,7 @@ ApiTask propose_saved_rows(const ApiCall& call, container::VolumeTable saved, bo
 
 core::Result<ApiTask> restore_volume_rows(ApiCall& call) {
   TRY(const bool is_dry, call.parse_change());
-  TRY_VOID(check_names(call.body, {"volumes", "aliases"}));
+  TRY_VOID(check_names(call.body, {"volumes", "aliases", "policies"}));
   auto saved = container::read_volumes_object(call.body, "the request");
   if (!saved) return core::fail(core::Errc::invalid, saved.error().context);
   if (saved->rows.size() > container::kMaxRestoredVolumes) {

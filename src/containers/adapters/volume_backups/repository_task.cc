@@ -1,0 +1,242 @@
+#include <fcntl.h>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <utility>
+
+#include "base/adapters/files/file.h"
+#include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
+#include "containers/adapters/volume_backups/backup_task.h"
+#include "containers/adapters/volume_backups/restic.h"
+
+namespace adapters {
+namespace {
+
+using container::VolumeSnapshot;
+using ResticJson = nlohmann::json;
+
+/// A client waits for these calls.
+constexpr core::Time kRepositoryOpenTimeout = std::chrono::seconds(20);
+constexpr core::Time kRepositoryListTimeout = std::chrono::seconds(30);
+constexpr std::size_t kMaxListedSnapshots = 20'000;  // Fits into a worker's response.
+constexpr int kIncompleteSnapshot = 3;               // An exit status of `restic backup`.
+/// Every snapshot has this path, by which restic finds the previous one. It is a private mount.
+constexpr const char* kSnapshotRoot = "/run/clouduler/backup";
+
+std::string restic_text(const ResticJson& object, const char* name) {
+  const auto field = object.find(name);
+  return field != object.end() && field->is_string() ? field->get<std::string>() : "";
+}
+
+core::Result<std::string> read_repository_id(const Restic& restic, const BackupTask& task) {
+  const ports::RepositoryAccess& access = task.access;
+  TRY(ResticOutput result, restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
+  if (result.status != 0 && task.step == BackupTask::Step::create) {
+    // restic refuses to initialize a repository that exists.
+    TRY(const ResticOutput created, restic.run({"init"}, kRepositoryOpenTimeout));
+    if (created.status != 0 && created.errors.find("already") == std::string::npos) {
+      return restic.failure("init", created);
+    }
+    TRY(result, restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
+  }
+  const std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
+  if (result.status != 0 || id.empty()) {
+    return core::fail(core::Errc::conflict, restic.failure("cat config", result).value().context,
+                      access.id.empty()
+                          ? "check the location and the password, or pass --create for a new "
+                            "repository"
+                          : "check that the repository is mounted or reachable on this node");
+  }
+  if (access.id.empty() || id == access.id) return id;
+  return core::fail(core::Errc::conflict,
+                    fmt::format("{} holds the repository {:.10}, but the cluster uses {:.10}",
+                                access.location, id, access.id),
+                    "mount the right one, or switch with `clouduler volume backup-setup`");
+}
+
+/// Mounts the files as `data`, or a single file as `file`, in a new working directory, and returns
+/// that name. The snapshot then has the owner and mode of the volume's root, and the layout of a
+/// staging directory.
+core::Result<std::string> mount_snapshot_source(const std::string& path) {
+  struct stat status {};
+  if (::lstat(path.c_str(), &status) != 0) return disk_failure("cannot read", path);
+  if (S_ISLNK(status.st_mode)) return disk_failure("cannot read", path, ELOOP);
+  if (const int error = make_directories(kSnapshotRoot)) {
+    return disk_failure("cannot create", kSnapshotRoot, error);
+  }
+  // As a slave, the namespace does not keep the mounts that the host removes.
+  if (::unshare(CLONE_NEWNS) != 0 ||
+      ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0 ||
+      ::mount("clouduler", kSnapshotRoot, "tmpfs", 0, "size=4k,mode=700") != 0 ||
+      ::chdir(kSnapshotRoot) != 0) {
+    return disk_failure("cannot mount", kSnapshotRoot);
+  }
+  const bool is_directory = S_ISDIR(status.st_mode);
+  const std::string name = is_directory ? "data" : "file";
+  const bool is_made = is_directory ? ::mkdir(name.c_str(), S_IRWXU) == 0
+                                    : static_cast<bool>(File::open(name, O_WRONLY | O_CREAT));
+  if (!is_made || ::mount(path.c_str(), name.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0) {
+    return disk_failure("cannot mount", path);
+  }
+  return name;
+}
+
+std::string path_in_drive_snapshot(const CopyTask& paths, const ports::SnapshotSource& source) {
+  const container::DriveSnapshot& snapshot = source.snapshot;
+  if (snapshot.name.empty()) return paths.path;
+  return fmt::format("{}/{}/.snap/{}/{}", paths.drive, snapshot.directory, snapshot.name,
+                     source.storage.path.substr(snapshot.directory.size()));
+}
+
+/// Whether each file that restic could not read has been deleted.
+bool has_only_vanished_files(const ResticOutput& result) {
+  bool has_any = false;
+  for (const std::string& line : lines_of_output(result.errors)) {
+    const std::string item = restic_text(core::json_or_null<ResticJson>(line), "item");
+    if (item.empty()) continue;
+    if (exists(item).value_or(true)) return false;
+    has_any = true;
+  }
+  return has_any;
+}
+
+core::Result<BackupResult> save_snapshot(const Restic& restic, const BackupTask& task,
+                                         const CopyTask& paths) {
+  TRY_VOID(check_copy_path(paths));
+  TRY(const std::string name, mount_snapshot_source(path_in_drive_snapshot(paths, task.source)));
+  TRY_VOID(restic.output_of({"unlock"}));  // It removes only stale locks.
+  const VolumeSnapshot& about = task.snapshot;
+  TRY(const ResticOutput result,
+      restic.run(
+          {"backup", name, "--json", "--host=" + about.volume,
+           fmt::format("--time={:%Y-%m-%d %H:%M:%S}", fmt::gmtime(about.at_ms / 1000)),
+           fmt::format("--tag=clouduler,cluster={},stack={},node={},at={},set={}", about.cluster,
+                       about.stack, about.node, about.at_ms, about.set_size)}));
+  BackupResult saved;
+  for (const std::string& line : lines_of_output(result.output)) {
+    const auto message = core::json_or_null<ResticJson>(line);
+    if (restic_text(message, "message_type") != "summary") continue;
+    saved.id = restic_text(message, "snapshot_id");
+    const auto bytes = message.find("total_bytes_processed");
+    if (bytes != message.end() && bytes->is_number_unsigned()) {
+      saved.bytes = bytes->get<std::uint64_t>();
+    }
+  }
+  const bool is_whole =
+      result.status == 0 || (result.status == kIncompleteSnapshot && task.source.is_changing &&
+                             has_only_vanished_files(result));
+  if (is_whole && !saved.id.empty()) return saved;
+  if (!saved.id.empty()) (void)restic.run({"forget", saved.id});
+  return restic.failure("backup", result);
+}
+
+/// None: another program made the snapshot.
+std::optional<VolumeSnapshot> read_volume_snapshot(const ResticJson& object) {
+  const auto list = object.find("tags");
+  if (list == object.end() || !list->is_array()) return std::nullopt;
+  std::map<std::string, std::string> tags;
+  for (const ResticJson& tag : *list) {
+    const std::string text = tag.is_string() ? tag.get<std::string>() : "";
+    const std::size_t equals = text.find('=');
+    if (equals != std::string::npos) tags[text.substr(0, equals)] = text.substr(equals + 1);
+  }
+  const auto at_ms = core::parse_number<core::WallMs>(tags["at"]);
+  const auto set_size = core::parse_number<std::uint32_t>(tags["set"]);
+  if (!at_ms || !set_size) return std::nullopt;
+  return VolumeSnapshot{restic_text(object, "id"),
+                        restic_text(object, "hostname"),
+                        tags["node"],
+                        tags["stack"],
+                        tags["cluster"],
+                        *at_ms,
+                        *set_size};
+}
+
+core::Result<BackupResult> list_snapshots(const Restic& restic) {
+  TRY(const std::string output,
+      restic.output_of({"snapshots", "--json", "--no-lock", "--tag=clouduler"},
+                       kRepositoryListTimeout));
+  const auto list = core::read_json<ResticJson>(output);
+  if (!list || !(list->is_array() || list->is_null())) {
+    return core::fail(core::Errc::conflict, "restic returned a malformed list of snapshots");
+  }
+  BackupResult result;
+  for (const ResticJson& object : *list) {
+    if (auto snapshot = read_volume_snapshot(object)) result.snapshots.push_back(*snapshot);
+  }
+  if (result.snapshots.size() > kMaxListedSnapshots) {
+    return core::fail(core::Errc::conflict,
+                      fmt::format("the repository has {} snapshots of volumes, and the limit is {}",
+                                  result.snapshots.size(), kMaxListedSnapshots),
+                      "remove some with `restic forget`");
+  }
+  std::ranges::stable_sort(result.snapshots, {}, &VolumeSnapshot::at_ms);
+  return result;
+}
+
+core::Result<void> check_restored_shape(const std::string& snapshot, ports::StagedShape shape) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  TRY(const std::vector<std::string> names, list_directory("."));
+  const bool is_file = fs::is_regular_file(fs::symlink_status("file", ignored));
+  const bool is_directory = fs::is_directory(fs::symlink_status("data", ignored));
+  if (names.size() == 1 && (is_file ? shape != ports::StagedShape::directory
+                                    : is_directory && shape != ports::StagedShape::file)) {
+    return {};
+  }
+  return core::fail(core::Errc::conflict,
+                    fmt::format("snapshot {:.8} does not hold a volume that is {}", snapshot,
+                                shape == ports::StagedShape::file ? "one file" : "a directory"));
+}
+
+core::Result<void> stage_snapshot(const Restic& restic, const BackupTask& task,
+                                  const CopyTask& paths) {
+  TRY_VOID(check_copy_path(paths));
+  TRY_VOID(enter_empty_staging(paths));
+  // Without a lock, neither read-only credentials nor a dead cluster's lock prevent a restore.
+  TRY_VOID(restic.output_of({"restore", task.snapshot.id, "--target=.", "--verify", "--no-lock"}));
+  TRY_VOID(check_restored_shape(task.snapshot.id, paths.shape));
+  return sync_staging(paths.other);
+}
+
+core::Result<void> expire_snapshots(const Restic& restic, const BackupTask& task) {
+  const VolumeSnapshot& filter = task.snapshot;
+  const container::Retention& keep = task.keep;
+  TRY_VOID(restic.output_of(
+      {"forget", "--quiet", "--group-by=host", "--host=" + filter.volume,
+       fmt::format("--tag=clouduler,cluster={}{}", filter.cluster,
+                   filter.node.empty() ? "" : ",node=" + filter.node),
+       fmt::format("--keep-last={}", keep.last), fmt::format("--keep-hourly={}", keep.hourly),
+       fmt::format("--keep-daily={}", keep.daily), fmt::format("--keep-weekly={}", keep.weekly),
+       fmt::format("--keep-monthly={}", keep.monthly),
+       fmt::format("--keep-yearly={}", keep.yearly)}));
+  return {};
+}
+
+}  // namespace
+
+core::Result<BackupResult> run_repository_task(const BackupTask& task, const CopyTask& paths) {
+  ::umask(S_IWGRP | S_IWOTH);
+  const Restic restic(task.access, task.cache_directory);
+  BackupResult result;
+  TRY(result.id, read_repository_id(restic, task));
+  switch (task.step) {
+    case BackupTask::Step::save: return save_snapshot(restic, task, paths);
+    case BackupTask::Step::list: return list_snapshots(restic);
+    case BackupTask::Step::stage: TRY_VOID(stage_snapshot(restic, task, paths)); break;
+    case BackupTask::Step::expire: TRY_VOID(expire_snapshots(restic, task)); break;
+    case BackupTask::Step::prune: TRY_VOID(restic.output_of({"prune", "--quiet"})); break;
+    default: break;
+  }
+  return result;
+}
+
+}  // namespace adapters

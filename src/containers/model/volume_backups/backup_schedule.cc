@@ -1,0 +1,216 @@
+#include "containers/model/volume_backups/backup_schedule.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+#include "containers/model/volumes/volume_table.h"
+
+namespace container {
+namespace {
+
+constexpr core::WallMs kBackupRetryMs = 600'000;
+constexpr core::WallMs kStopBackupRetryMs = 3'600'000;  // Each attempt interrupts a service.
+constexpr std::size_t kMaxWarnedVolumes = 10;
+
+bool has_backup_method(const BackupRule& rule) {
+  return rule.method != BackupMethod::unset && rule.method != BackupMethod::none;
+}
+
+/// The first scheduled time after `after_ms`.
+core::WallMs next_backup_slot(const VolumeBackupSettings& settings, core::WallMs after_ms) {
+  const auto interval = static_cast<core::WallMs>(settings.interval_ms);
+  const core::WallMs offset = static_cast<core::WallMs>(settings.at_ms) % interval;
+  return after_ms + interval - (after_ms + interval - offset) % interval;
+}
+
+VolumeBackupRecord backup_record_of(const State& state, const VolumeKey& key) {
+  const auto record = state.volume_backups.records.find(key);
+  return record == state.volume_backups.records.end() ? VolumeBackupRecord() : record->second;
+}
+
+/// When the copy's next backup becomes due, regardless of failed attempts.
+core::WallMs scheduled_backup_time(const State& state, const VolumeKey& key) {
+  const SavedSnapshot last = backup_record_of(state, key).last;
+  const core::WallMs chosen_ms =
+      std::max(state.volume_backups.enabled_ms, policy_of(state, key.name).backup_changed_ms);
+  return next_backup_slot(state.volume_backups.settings, last.id.empty() ? chosen_ms : last.at_ms);
+}
+
+core::WallMs next_backup_attempt(const State& state, const VolumeKey& key, BackupMethod method) {
+  const VolumeBackupRecord record = backup_record_of(state, key);
+  if (record.problem.empty()) return scheduled_backup_time(state, key);
+  const core::WallMs pause = method == BackupMethod::stop ? kStopBackupRetryMs : kBackupRetryMs;
+  const core::WallMs retry_ms = std::min(
+      record.failed_ms + pause, next_backup_slot(state.volume_backups.settings, record.failed_ms));
+  return std::max(retry_ms, scheduled_backup_time(state, key));
+}
+
+std::string warned_volumes_text(Words names) {
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  if (names.size() > kMaxWarnedVolumes) {
+    names[kMaxWarnedVolumes] = fmt::format("and {} more", names.size() - kMaxWarnedVolumes);
+    names.resize(kMaxWarnedVolumes + 1);
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+}  // namespace
+
+bool is_cephfs_drive(const State& state, const std::string& drive) {
+  return std::ranges::any_of(state.nodes, [&drive](const auto& node) {
+    const auto offered = node.second.facts.drives.find(drive);
+    const auto mount = node.second.mounts.find(drive);
+    return (offered != node.second.facts.drives.end() && !offered->second.client.empty()) ||
+           (mount != node.second.mounts.end() && !mount->second.client.empty());
+  });
+}
+
+const VolumePolicy& policy_of(const State& state, const std::string& volume) {
+  static const VolumePolicy kNoPolicy;
+  const auto policy = state.volumes.policies.find(volume);
+  return policy == state.volumes.policies.end() ? kNoPolicy : policy->second;
+}
+
+BackupRule backup_rule_of(const State& state, const VolumeKey& key) {
+  const BackupRule& chosen = policy_of(state, key.name).backup;
+  if (chosen.method > BackupMethod::snapshot) return chosen;
+  const VolumeRow& row = state.volumes.rows.at(key);
+  if (is_cephfs_drive(state, row.storage.drive)) return {BackupMethod::snapshot};
+  // Volumes that no compose file declares, or whose files are elsewhere, need no decision.
+  const bool is_exempt = row.kind == VolumeKind::image || row.has_driver;
+  return {is_exempt ? BackupMethod::none : BackupMethod::unset};
+}
+
+std::vector<BackupGroup> backup_groups(const State& state) {
+  using Key = std::tuple<std::string, std::string, std::string, BackupMethod, Words, std::string>;
+  std::map<Key, BackupGroup> groups;
+  if (state.volume_backups.settings.repository.empty()) return {};
+  for (const auto& [key, row] : state.volumes.rows) {
+    if (row.phase != VolumePhase::present || state.volume_backups.paused.contains(key.name)) {
+      continue;
+    }
+    BackupRule rule = backup_rule_of(state, key);
+    if (!has_backup_method(rule)) continue;
+    const std::string drive = key.node.empty() ? row.storage.drive : "";
+    BackupGroup& group =
+        groups[{row.stack, key.node, drive, rule.method, rule.command, rule.service}];
+    group.rule = std::move(rule);
+    group.volumes.push_back(key);
+  }
+  std::vector<BackupGroup> list;
+  list.reserve(groups.size());
+  for (auto& [key, group] : groups) list.push_back(std::move(group));
+  return list;
+}
+
+core::Index running_backup(const State& state) {
+  for (const auto& [id, job] : state.volume_jobs) {
+    if (job.is_running() && job.kind == VolumeJob::Kind::backup) return id;
+  }
+  return {};
+}
+
+std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_ms) {
+  if (state.volume_backups.settings.interval_ms == 0 || running_backup(state) != core::Index{}) {
+    return std::nullopt;
+  }
+  const auto is_held = [&state](const VolumeKey& key) {
+    return state.volumes.rows.at(key).job != core::Index{};
+  };
+  std::optional<BackupGroup> next;
+  core::WallMs earliest_ms = now_ms + 1;
+  for (const BackupGroup& group : backup_groups(state)) {
+    if (std::ranges::any_of(group.volumes, is_held)) continue;
+    for (const VolumeKey& key : group.volumes) {
+      const core::WallMs due_ms = next_backup_attempt(state, key, group.rule.method);
+      if (due_ms >= earliest_ms) continue;
+      earliest_ms = due_ms;
+      next = group;
+    }
+  }
+  return next;
+}
+
+const char* name_of(BackupHealth health) {
+  switch (health) {
+    case BackupHealth::off: return "off";
+    case BackupHealth::unset: return "unset";
+    case BackupHealth::paused: return "paused";
+    case BackupHealth::pending: return "pending";
+    case BackupHealth::ok: return "ok";
+    case BackupHealth::failed: return "failed";
+    case BackupHealth::overdue: return "overdue";
+  }
+  return "unknown";
+}
+
+BackupStatus backup_status_of(const State& state, const VolumeKey& key, core::WallMs now_ms) {
+  const VolumeBackupSettings& settings = state.volume_backups.settings;
+  const VolumeRow& row = state.volumes.rows.at(key);
+  BackupStatus status{.record = backup_record_of(state, key)};
+  const BackupRule rule = backup_rule_of(state, key);
+  if (settings.repository.empty() || row.is_retired() || rule.method == BackupMethod::none) {
+    return status;
+  }
+  if (!has_backup_method(rule)) {
+    if (row.phase == VolumePhase::present) status.health = BackupHealth::unset;
+    return status;
+  }
+  if (state.volume_backups.paused.contains(key.name) || row.phase == VolumePhase::missing) {
+    status.health = BackupHealth::paused;
+    return status;
+  }
+  status.health = status.record.last.id.empty() ? BackupHealth::pending : BackupHealth::ok;
+  if (settings.interval_ms != 0 && row.phase == VolumePhase::present) {
+    status.due_ms = next_backup_attempt(state, key, rule.method);
+    core::WallMs since_ms =
+        std::max(scheduled_backup_time(state, key), state.volume_backups.enabled_ms);
+    const auto stack = state.stacks.find(row.stack);
+    if (status.health == BackupHealth::pending && stack != state.stacks.end()) {
+      since_ms = std::max(since_ms, stack->second.deployed_ms);
+    }
+    if (now_ms >= since_ms + static_cast<core::WallMs>(settings.interval_ms)) {
+      status.health = BackupHealth::overdue;
+    }
+  }
+  if (!status.record.problem.empty()) status.health = BackupHealth::failed;
+  return status;
+}
+
+Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
+  if (state.volume_backups.settings.repository.empty()) return {};
+  std::map<BackupHealth, Words> names;
+  std::string first_problem;
+  for (const auto& [key, row] : state.volumes.rows) {
+    const BackupStatus status = backup_status_of(state, key, now_ms);
+    names[status.health].push_back(key.name);
+    if (status.health == BackupHealth::failed && first_problem.empty()) {
+      first_problem = status.record.problem;
+    }
+  }
+  Words warnings;
+  const auto warn = [&](BackupHealth health, const char* problem, const std::string& rest) {
+    if (!names.contains(health)) return;
+    warnings.push_back(
+        fmt::format("{}: {}; {}", problem, warned_volumes_text(names.at(health)), rest));
+  };
+  warn(BackupHealth::failed, "the latest backup of these volumes failed",
+       "first error: " + first_problem);
+  warn(BackupHealth::overdue, "the backup of these volumes is overdue",
+       "see `clouduler volume backup-status` and `clouduler volume jobs`");
+  warn(BackupHealth::paused, "backups are paused for these volumes",
+       "run `clouduler volume restore NAME`, or `clouduler volume backup-resume NAME` to back up "
+       "the present data");
+  warn(BackupHealth::unset, "these volumes are not backed up",
+       "choose stop, command or none with `clouduler volume backup-method`");
+  if (const std::string& problem = state.volume_backups.retention_problem; !problem.empty()) {
+    warnings.push_back("old volume backups could not be removed: " + problem);
+  }
+  return warnings;
+}
+
+}  // namespace container

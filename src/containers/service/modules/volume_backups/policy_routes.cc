@@ -1,0 +1,263 @@
+#include "containers/service/modules/volume_backups/policy_routes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "containers/model/volume_backups/backup_settings.h"
+#include "containers/model/volume_backups/quotas.h"
+#include "containers/model/volumes/volume_placement.h"
+#include "containers/service/api/asked.h"
+#include "containers/service/api/json/backups_json.h"
+#include "containers/service/modules/volume_backups/volume_backups_module.h"
+#include "containers/service/task_group.h"
+
+namespace drivers {
+namespace {
+
+using container::BackupMethod;
+using container::State;
+using core::Errc;
+using core::Result;
+using ports::Task;
+
+constexpr std::size_t kMaxBackupSecretBytes = 4096;
+constexpr std::size_t kQuotaReadsAtOnce = 8;  // Each one starts a process.
+
+const BackupContext& backup_context_of(const ApiCall& call) {
+  return call.options.modules.volume_backups->context();
+}
+
+Task<Result<void>> change_backup_settings(const ApiCall& call, container::Texts changes) {
+  const container::StatePtr view = call.service.view();
+  CO_TRY_VOID(view->cluster.require(container::feature::kVolumeBackups));
+  container::SetVolumeBackupSettings command{.settings = {}, .seen = view->volume_backups.version};
+  CO_TRY(command.settings, with_backup_settings(view->volume_backups.settings, changes));
+  command.at_ms = call.timers.wall_now();
+  const std::string subject = "the settings of volume backups";
+  CO_TRY_VOID(co_await call.propose(std::move(command), subject));
+  co_return Result<void>();
+}
+
+/// The request's field, or else the secret that the cluster has.
+Result<std::string> given_or_stored_secret(const ApiCall& call, const char* field,
+                                           const char* secret) {
+  TRY(auto text, text_in(call.body, field));
+  if (!text) return read_backup_secret(backup_context_of(call).jobs, secret);
+  while (text->ends_with('\n') || text->ends_with('\r')) text->pop_back();
+  if (text->empty() || text->size() > kMaxBackupSecretBytes ||
+      text->find('\0') != std::string::npos) {
+    return core::fail(Errc::invalid, fmt::format("'{}' must have 1 to {} bytes, and no NUL", field,
+                                                 kMaxBackupSecretBytes));
+  }
+  return std::move(*text);
+}
+
+Task<Result<void>> store_backup_secret(const ApiCall& call, std::string name, std::string text) {
+  const container::StatePtr view = call.service.view();
+  container::PutFile command{.file = {.is_secret = true, .name = name},
+                             .text = call.options.secrets.seal(container::place_of("", name), text),
+                             .at_ms = call.timers.wall_now()};
+  const auto present = view->files.find(command.file);
+  if (present != view->files.end()) command.seen = present->second.version;
+  const std::string subject = "secret " + name;
+  CO_TRY_VOID(co_await call.propose(std::move(command), subject));
+  co_return Result<void>();
+}
+
+Task<container::Words> repository_warnings(const BackupContext& context) {
+  const container::StatePtr view = context.view();
+  TaskGroup<core::NodeId, Result<std::uint64_t>> checks(context.jobs.logic);
+  const BackupCall check{.kind = BackupCall::Kind::check};
+  for (const auto& node : view->nodes) {
+    checks.start(node.first, context.send(node.first, check, kBackupCallTimeout));
+  }
+  const auto results = co_await checks.results();
+  container::Words warnings = volume_backup_warnings(*view, context.jobs.timers.wall_now());
+  for (const auto& result : results) {
+    if (!result.second) warnings.push_back(result.second.error().context);
+  }
+  if (view->backup.place.url.empty()) {
+    warnings.emplace_back(
+        "the cluster has no git backup, so keep the repository's password outside the cluster; "
+        "see `clouduler backup set`");
+  }
+  co_return warnings;
+}
+
+Result<std::string> existing_volume(const State& state, const std::string& address) {
+  TRY_VOID(state.cluster.require(container::feature::kVolumeBackups));
+  std::string name = volume_at(state.volumes, address);
+  if (!copies_of(state.volumes, name).empty()) return name;
+  return core::fail(Errc::not_found, fmt::format("volume '{:.250}' does not exist", address),
+                    "see `clouduler volume ls`");
+}
+
+Result<container::BackupRule> read_backup_rule(const ApiJson& body) {
+  TRY_VOID(check_names(body, {"method", "command", "service"}));
+  TRY(const auto method, text_in(body, "method"));
+  TRY(const auto service, text_in(body, "service"));
+  const ApiJson command = body.value("command", ApiJson::array());
+  if (!is_text_list(command)) return core::fail(Errc::invalid, "'command' must be a list of words");
+  container::BackupRule rule{.command = command.get<container::Words>(),
+                             .service = service.value_or("")};
+  TRY(rule.method, container::parse_backup_method(method.value_or("")));
+  TRY_VOID(check_backup_rule(rule));
+  return rule;
+}
+
+Result<void> check_rule_fits(const State& state, const std::string& name,
+                             const container::BackupRule& rule) {
+  const auto& [key, row] = copies_of(state.volumes, name).front();
+  if (rule.method == BackupMethod::none) return {};
+  if (row.has_driver) {
+    return core::fail(Errc::conflict,
+                      fmt::format("volume {} has a Docker driver or driver options", name),
+                      "back it up with the tools of that storage");
+  }
+  if (rule.method != BackupMethod::snapshot || is_cephfs_drive(state, row.storage.drive)) return {};
+  return core::fail(Errc::conflict,
+                    fmt::format("volume {} is on {}, and only a drive of the type cephfs has "
+                                "snapshots",
+                                name, location_text(key, row.storage)),
+                    "choose stop or command");
+}
+
+ApiTask propose_volume_policy(const ApiCall& call, container::SetVolumePolicy command) {
+  const std::string name = command.volume;
+  const std::string subject = "volume " + name;
+  command.at_ms = call.timers.wall_now();
+  CO_TRY_VOID(co_await call.propose(std::move(command), subject));
+  co_return ApiJson{{"name", name}};
+}
+
+/// Applies the quota on the volume's keeper, and returns the bytes in use.
+Task<Result<std::uint64_t>> send_quota_call(const BackupContext& context, std::string name,
+                                            std::optional<std::uint64_t> bytes) {
+  const container::StatePtr view = context.view();
+  const std::string keeper = quota_keeper_of(*view, name);
+  if (keeper.empty()) {
+    co_return core::fail(Errc::conflict,
+                         "the volume has no data on a cephfs drive that a node can reach");
+  }
+  const BackupCall call{.kind = BackupCall::Kind::quota,
+                        .storage = view->volumes.rows.at({name, ""}).storage,
+                        .quota_bytes = bytes};
+  co_return co_await context.send(member_named(*view, keeper), call, kBackupCallTimeout);
+}
+
+ApiJson volume_quota_json(const std::string& name, std::uint64_t quota_bytes,
+                          const Result<std::uint64_t>& used) {
+  return {{"name", name},
+          {"quota_bytes", quota_bytes == 0 ? ApiJson() : ApiJson(quota_bytes)},
+          {"used_bytes", used ? ApiJson(*used) : ApiJson()},
+          {"problem", used ? ApiJson() : ApiJson(used.error().context)}};
+}
+
+}  // namespace
+
+ApiTask set_backup_settings(ApiCall& call) {
+  container::Texts changes;
+  for (const auto& item : call.body.items()) {
+    CO_TRY(const auto text, text_in(call.body, item.key()));
+    changes[item.key()] = text.value_or("");
+  }
+  CO_TRY_VOID(co_await change_backup_settings(call, std::move(changes)));
+  co_return backup_settings_json(*call.service.view());
+}
+
+ApiTask set_backup_repository(ApiCall& call) {
+  const BackupContext& context = backup_context_of(call);
+  CO_TRY_VOID(context.view()->cluster.require(container::feature::kVolumeBackups));
+  CO_TRY_VOID(check_names(call.body, {"repository", "password", "s3_credentials", "create"}));
+  CO_TRY(const auto location, text_in(call.body, "repository"));
+  CO_TRY(const bool may_create, flag_in(call.body, "create", false));
+  ports::RepositoryAccess access{.location = location.value_or("")};
+  CO_TRY_VOID(container::check_repository_location(access.location));
+  CO_TRY(access.password,
+         given_or_stored_secret(call, "password", container::kBackupPasswordSecret));
+  std::string credentials;
+  if (container::is_s3_repository(access.location)) {
+    CO_TRY(credentials, given_or_stored_secret(call, "s3_credentials", container::kBackupS3Secret));
+    CO_TRY(access.variables, container::parse_s3_credentials(credentials));
+  } else if (call.body.contains("s3_credentials")) {
+    co_return core::fail(Errc::invalid, "S3 credentials need a repository that begins with s3:");
+  }
+  // A repeated setup must not replace the cluster's repository while its storage is unmounted.
+  const container::VolumeBackupSettings present = context.view()->volume_backups.settings;
+  const bool is_same = present.repository == access.location;
+  CO_TRY(access.id, co_await context.repository.open(access, may_create && !is_same));
+
+  std::string name = container::kBackupPasswordSecret;
+  CO_TRY_VOID(co_await store_backup_secret(call, name, access.password));
+  name = container::kBackupS3Secret;
+  if (!credentials.empty()) CO_TRY_VOID(co_await store_backup_secret(call, name, credentials));
+  container::Texts changes{{"repository", access.location}, {"repository_id", access.id}};
+  CO_TRY_VOID(co_await change_backup_settings(call, std::move(changes)));
+  const container::Words warnings = co_await repository_warnings(context);
+  ApiJson response = backup_settings_json(*context.view());
+  response["warnings"] = warnings;
+  co_return response;
+}
+
+ApiTask set_backup_method(ApiCall& call) {
+  const container::StatePtr view = call.service.view();
+  container::SetVolumePolicy command;
+  CO_TRY(command.backup, read_backup_rule(call.body));
+  CO_TRY(command.volume, existing_volume(*view, call.name));
+  CO_TRY_VOID(check_rule_fits(*view, command.volume, *command.backup));
+  co_return co_await propose_volume_policy(call, std::move(command));
+}
+
+ApiTask resume_volume_backups(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {}));
+  container::SetVolumePolicy command{.volume = {}, .resumes = true};
+  CO_TRY(command.volume, existing_volume(*call.service.view(), call.name));
+  co_return co_await propose_volume_policy(call, std::move(command));
+}
+
+ApiTask list_volume_quotas(ApiCall& call) {
+  const container::StatePtr view = call.service.view();
+  container::Words names;
+  for (const auto& [name, policy] : view->volumes.policies) {
+    if (policy.quota_bytes.value_or(0) != 0 && !copies_of(view->volumes, name).empty()) {
+      names.push_back(name);
+    }
+  }
+  std::vector<ApiJson> quotas(names.size());
+  for (std::size_t next = 0; next < names.size();) {
+    TaskGroup<std::size_t, Result<std::uint64_t>> reads(call.logic);
+    for (const std::size_t end = std::min(next + kQuotaReadsAtOnce, names.size()); next < end;
+         ++next) {
+      reads.start(next, send_quota_call(backup_context_of(call), names[next], std::nullopt));
+    }
+    const auto results = co_await reads.results();
+    for (const auto& [index, used] : results) {
+      const std::string& name = names[index];
+      quotas[index] = volume_quota_json(name, *policy_of(*view, name).quota_bytes, used);
+    }
+  }
+  co_return ApiJson{{"quotas", quotas}};
+}
+
+ApiTask set_volume_quota(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {"bytes"}));
+  const ApiJson bytes = call.body.value("bytes", ApiJson(""));
+  if (!bytes.is_null() && (!bytes.is_number_unsigned() || bytes == 0)) {
+    co_return core::fail(Errc::invalid, "'bytes' must be a positive number, or null for no quota");
+  }
+  const container::StatePtr view = call.service.view();
+  CO_TRY(const container::SetVolumePolicy command,
+         plan_quota(*view, call.name, bytes.is_null() ? 0 : bytes.get<std::uint64_t>()));
+  // A quota that Ceph refuses is not stored.
+  const auto used =
+      co_await send_quota_call(backup_context_of(call), command.volume, command.quota_bytes);
+  if (!used && !bytes.is_null() && !quota_keeper_of(*view, command.volume).empty()) {
+    co_return tl::unexpected(used.error());
+  }
+  CO_TRY_VOID(co_await propose_volume_policy(call, command));
+  co_return volume_quota_json(command.volume, *command.quota_bytes, used);
+}
+
+}  // namespace drivers
