@@ -24,6 +24,19 @@ async function real(page) {
   await rowOf(page, /shared \(replicated\)\s*a\s*mounted.*B of .*B\s*command/).waitFor()
 }
 
+async function checkStorage(page) {
+  assert.equal(await page.getByRole("heading", { name: "Storage" }).count(), 0)
+  const disk = { device: "/dev/<b>sdb</b>", osd: "osd.0", state: "down", total_bytes: null, used_bytes: null }
+  await page.route("**/v1/storage", route => route.fulfill({ json: {
+    configured: true, state: "degraded", summary: "some data has only two current copies", rebuilt_percent: 40,
+    total_bytes: 2 ** 32, used_bytes: 2 ** 30, pending: [], problems: [{ node: "a", text: "packages are missing" }], warnings: [],
+    ceph_health: ["1 osds down"], hosts: [{ node: "a", monitor: "up", metadata_server: "standby", disks: [disk] }] } }))
+  for (const text of ["only two current copies", "40 % done", "1.0 GiB of 4.0 GiB", "node a: packages are missing", disk.device]) {
+    await page.getByText(text).waitFor()
+  }
+  await check(page, "Storage")
+}
+
 /** Shows the states that a healthy cluster does not have. */
 async function mocked(page) {
   const warning = "drive nfs has no fence, so cached writes of a failed node can overwrite newer data; set `fence_command`"
@@ -52,6 +65,7 @@ async function mocked(page) {
   for (const { node, state } of nodes) await rowOf(page, node + state).getByText(problem).waitFor()
   await rowOf(page, "0 B of 1.0 GiB").getByText("cephfs, client 10.0.0.1:0/1234567890").waitFor()
   await check(page, "Drives")
+  await checkStorage(page)
   const heading = page.getByRole("heading", { name: "Drives" })
   for (const nothing of [{ json: { drives: [] } }, { status: 404, json: { message: "no such route" } }]) {
     response = faults

@@ -10,6 +10,7 @@ import { DriveTable } from "./drive_table.tsx"
 import { drivesText } from "./drives.ts"
 import { NodeState } from "./node_state.tsx"
 import { takeRemovalWarnings } from "./removal.ts"
+import { StorageStatus } from "./storage_status.tsx"
 
 export function NodesPage() {
   const { data, error } = useLive<{ nodes: NodeRow[], warnings: string[] }>("/v1/nodes")
@@ -17,7 +18,7 @@ export function NodesPage() {
   const warnings = [...new Set([...ofRemoval, ...data?.warnings ?? []])]
   return <>
     <h1>Nodes</h1>
-    {warnings.map(warning => <Notice tone="wait" title="Quorum warning: ">{warning}</Notice>)}
+    {warnings.map(warning => <Notice tone="wait" title="Warning: ">{warning}</Notice>)}
     {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.name} empty="No nodes yet."
       columns={[
         { title: "node", kind: "name", show: node => <a href={linkTo("nodes", node.name)}>{node.name}</a> },
@@ -29,6 +30,7 @@ export function NodesPage() {
         { title: "drives", show: node => drivesText(node.drives) },
         { title: "problem", kind: "wide", show: node => node.problem },
       ]} /> : <Empty error={error} />}
+    {data && <StorageStatus />}
     {data && <DriveTable />}
     {data && <NodeUsage />}
   </>

@@ -1,0 +1,211 @@
+#include <gmock/gmock.h>
+
+#include "containers/model/apply/apply_areas.h"
+#include "containers/model/state/format.h"
+#include "containers/model/storage/ceph_changes.h"
+#include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/host_checks.h"
+
+namespace container::ceph_model_test {
+namespace {
+
+using cmdlog::Verdict;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+constexpr std::uint64_t kGiB = std::uint64_t{1} << 30;
+
+/// The hosts a, b, c and so on, each with one disk. The first three have the data.
+struct Cluster {
+  explicit Cluster(std::uint32_t hosts = 3) {
+    row.fsid = "fsid";
+    row.stage = CephStage::ready;
+    for (std::uint32_t id = 0; id < hosts; ++id) {
+      const std::string name(1, static_cast<char>('a' + id));
+      row.members[name] = {name, CephPhase::active, {{name, "/sdb", "/sdb", CephPhase::active}}};
+      report.osds.push_back({id, name, name, true, 5, true, 100 * kGiB, 10 * kGiB});
+      report.monitors.push_back(name);
+    }
+    report.quorum = report.monitors;
+    report.active_metadata_server = "a";
+    report.standby_metadata_servers = {"b", "c"};
+    report.has_statistics = true;
+    report.groups.assign(2, {true, 9, {0, 1, 2}, {0, 1, 2}});
+  }
+  CephHealth health() const { return assess(row, &report); }
+
+  CephRow row;
+  CephReport report;
+};
+
+HostSurvey fit_host() {
+  HostSurvey survey;
+  survey.setup.address = "10.0.0.1";
+  survey.ceph_major = 16;
+  survey.memory_bytes = 4 * kGiB;
+  survey.free_percent = 50;
+  survey.is_clock_synchronized = true;
+  survey.devices["/sdb"].path = "/sdb";
+  survey.devices["/sdb"].bytes = 10 * kGiB;
+  return survey;
+}
+
+TEST(CephHealthTest, StatisticsFromBeforeAnOsdRestartedDoNotCountAsItsCopy) {
+  Cluster cluster;
+  EXPECT_EQ(why_host_is_needed(cluster.report, "a"), "");
+  cluster.report.osds[1].up_from = 10;
+  EXPECT_EQ(current_copies(cluster.report), 2);
+  EXPECT_THAT(why_host_is_needed(cluster.report, "a"), HasSubstr("fewer than two"));
+  EXPECT_EQ(why_host_is_needed(cluster.report, "b"), "");
+}
+
+TEST(CephHealthTest, TwoCopiesOnOneHostCountOnce) {
+  Cluster cluster;
+  cluster.report.osds[1].host = "a";
+  EXPECT_EQ(current_copies(cluster.report), 2);
+}
+
+TEST(CephHealthTest, TheWorstPlacementGroupDecides) {
+  Cluster cluster;
+  EXPECT_EQ(cluster.health().condition, CephCondition::healthy);
+  EXPECT_THAT(cluster.health().warnings, IsEmpty());
+  cluster.report.groups[1].complete = {0, 1};
+  EXPECT_THAT(cluster.health().summary, HasSubstr("it survives another failure"));
+  cluster.report.groups[1].complete = {0};
+  EXPECT_THAT(cluster.health().summary, HasSubstr("another failure can lose it"));
+  cluster.report.groups[1].is_active = false;
+  EXPECT_EQ(cluster.health().condition, CephCondition::unavailable);
+}
+
+TEST(CephHealthTest, ThreeCopiesAreNotHealthyWithoutSpareMonitorsAndMetadataServers) {
+  Cluster cluster;
+  cluster.report.quorum = {"a", "b"};
+  EXPECT_THAT(cluster.health().summary, HasSubstr("no majority without node a"));
+  cluster = Cluster();
+  cluster.report.standby_metadata_servers.clear();
+  EXPECT_THAT(cluster.health().summary, HasSubstr("no metadata server could take over"));
+}
+
+TEST(CephHealthTest, NothingIsSafeWithoutStatistics) {
+  Cluster cluster;
+  cluster.report.has_statistics = false;
+  cluster.report.groups.clear();
+  EXPECT_EQ(cluster.health().condition, CephCondition::unknown);
+  EXPECT_FALSE(plan_storage_remove(cluster.row, cluster.report, "c", ""));
+  EXPECT_FALSE(plan_storage_restart(cluster.row, cluster.report, {"c"}));
+  EXPECT_EQ(assess(cluster.row, nullptr).condition, CephCondition::unknown);
+}
+
+TEST(CephHealthTest, TheSmallestOfThreeHostsLimitsTheCapacity) {
+  Cluster cluster;
+  cluster.report.osds[2].total_bytes = 11 * kGiB;
+  EXPECT_LT(cluster.health().capacity_bytes, 11 * kGiB);
+  EXPECT_THAT(cluster.health().warnings, ElementsAre(HasSubstr("more than 85 % full")));
+}
+
+TEST(CephHealthTest, ARebuildOfOneHostGoesFromNothingToAll) {
+  Cluster cluster;
+  cluster.report.object_copies = 300;
+  cluster.report.copies_to_rebuild = 100;
+  EXPECT_EQ(cluster.health().rebuilt_percent, std::nullopt);
+  cluster.report.is_rebuilding = true;
+  EXPECT_EQ(cluster.health().rebuilt_percent, 0);
+  cluster.report.copies_to_rebuild = 25;
+  EXPECT_EQ(cluster.health().rebuilt_percent, 75);
+}
+
+TEST(CephHealthTest, NodeNamesThatCephRejectsGetAPrefix) {
+  EXPECT_EQ(ceph_name("db1"), "db1");
+  EXPECT_EQ(ceph_name("1st"), "node-1st");
+  EXPECT_EQ(ceph_name("default"), "node-default");
+}
+
+TEST(CephChangesTest, AHostIsNotRemovedIfTheOthersWouldFillUp) {
+  Cluster cluster(4);
+  EXPECT_THAT(plan_storage_remove(cluster.row, cluster.report, "d", "").value().warnings,
+              IsEmpty());
+  for (CephOsd& osd : cluster.report.osds) osd.used_bytes = 70 * kGiB;
+  EXPECT_THAT(plan_storage_remove(cluster.row, cluster.report, "d", "").error().context,
+              HasSubstr("more than 85 % full"));
+}
+
+TEST(CephChangesTest, DisksThatAreAlreadyLeavingDoNotCountAsCopies) {
+  Cluster cluster(5);
+  const CephRow row = plan_storage_remove(cluster.row, cluster.report, "a", "osd.0").value().row;
+  EXPECT_EQ(row.members.at("a").phase, CephPhase::removing);
+  EXPECT_THAT(plan_storage_remove(row, cluster.report, "b", "").error().context,
+              HasSubstr("fewer than two current copies"));
+}
+
+TEST(CephChangesTest, InitNeedsThreeNodesWithOneVersionOfCeph) {
+  core::Random random(1);
+  HostSurveys surveys{{"a", fit_host()}, {"b", fit_host()}};
+  std::vector<NewDisk> disks{{"a", "/sdb"}, {"b", "/sdb"}};
+  EXPECT_THAT(plan_storage_init({}, disks, surveys, random).error().context,
+              HasSubstr("at least 3 nodes"));
+  disks.push_back({"c", "/sdb"});
+  surveys["c"] = fit_host();
+  EXPECT_EQ(plan_storage_init({}, disks, surveys, random).value().row.fsid.size(), 36);
+  surveys["c"].ceph_major = 18;
+  EXPECT_THAT(plan_storage_init({}, disks, surveys, random).error().context,
+              HasSubstr("Ceph 16 and 18"));
+}
+
+TEST(CephHostChecksTest, EachUnfitPropertyOfAHostIsNamed) {
+  const auto problems = [](const auto& change) {
+    HostSurvey survey = fit_host();
+    change(survey);
+    return check_ceph_host(survey, "fsid", 1).problems;
+  };
+  const auto names = [](const char* text) { return ElementsAre(HasSubstr(text)); };
+  EXPECT_THAT(problems([](HostSurvey& s) { s.setup.missing = {"radosgw"}; }), IsEmpty());
+  EXPECT_THAT(problems([](HostSurvey& s) { s.setup.missing = {"ceph-mds"}; }), names("ceph-mds"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.setup.fsid = "other"; }), names("another Ceph"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.setup.address = "127.0.0.1"; }), names("IPv4"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.memory_bytes = 2 * kGiB; }), names("needs 3.0 GiB"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.clock_offset_ms = -900; }), names("0.9 s behind"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.busy_ports = {3300}; }), names("port 3300"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.blocked = {"b:6800"}; }), names("b:6800"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.free_percent = 4; }), names("4 % free"));
+  EXPECT_THAT(problems([](HostSurvey& s) { s.ceph_major = 15; }), names("Ceph 15"));
+}
+
+TEST(CephHostChecksTest, OnlyItsOwnLabelLetsAnOsdUseADeviceThatIsNotBlank) {
+  DeviceFacts facts = fit_host().devices["/sdb"];
+  EXPECT_EQ(device_problem("/sdb", facts, "ours"), "");
+  facts.signatures = {"ceph_bluestore"};
+  facts.osd_uuid = "theirs";
+  EXPECT_THAT(device_problem("/sdb", facts, "ours"), HasSubstr("holds data"));
+  facts.user = "process 7 (ceph-osd)";
+  EXPECT_THAT(device_problem("/sdb", facts, "ours"), HasSubstr("in use by process 7"));
+  EXPECT_EQ(device_problem("/sdb", facts, "theirs"), "");
+}
+
+TEST(CephApplyTest, TheRowChangesOnlyFromTheVersionThatTheProposerSaw) {
+  State state;
+  SetCeph command{Cluster().row, "begun", 1};
+  EXPECT_EQ(format_of(command), feature::kOwnStorage.level);
+  EXPECT_EQ(apply_one(state, command).verdict, Verdict::applied);
+  EXPECT_EQ(apply_one(state, command).verdict, Verdict::changed_since);
+  command.row = state.ceph;
+  EXPECT_EQ(apply_one(state, command).verdict, Verdict::redundant);
+  command.row.fsid = "another";
+  EXPECT_EQ(apply_one(state, command).verdict, Verdict::invalid);
+  command.row = Cluster(kMaxCephHosts + 1).row;
+  command.row.version = state.ceph.version;
+  EXPECT_EQ(apply_one(state, command).verdict, Verdict::invalid);
+}
+
+TEST(CephApplyTest, NewStorageTakesTheDriveNameOnlyIfNothingUsesTheOldOne) {
+  State unused;
+  unused.drive_ids[kCephDrive] = "trial";
+  State used = unused;
+  used.volumes.rows[{}].storage.drive = kCephDrive;
+  for (State* state : {&unused, &used}) apply_one(*state, SetCeph{Cluster().row, "", 1});
+  EXPECT_FALSE(unused.drive_ids.contains(kCephDrive));
+  EXPECT_TRUE(used.drive_ids.contains(kCephDrive));
+}
+
+}  // namespace
+}  // namespace container::ceph_model_test
