@@ -25,7 +25,7 @@ constexpr std::uint64_t kMaxStreamReplicas = 100;  // Far more than the machines
 
 core::Result<stream_stack::Options> streams_options(const Invocation& invocation) {
   const Flags& flags = invocation.flags;
-  const std::string name = invocation.arguments.empty() ? "streams" : invocation.arguments.front();
+  const std::string name = invocation.arguments.at(0).empty() ? "streams" : invocation.arguments[0];
   stream_stack::Options options{
       .name = name,
       .directory = flags.text("directory").empty() ? name : flags.text("directory"),

@@ -2,10 +2,12 @@
 import http.server
 import json
 import os
+import re
 import subprocess
 import threading
 
 import pytest
+from docker_host import docker_network  # noqa: F401
 
 from conftest import BINARY, ROOT
 
@@ -53,8 +55,8 @@ class Cluster:
         docker.chmod(0o755)
         self.env = os.environ | {"CLOUDULER_API": f"http://127.0.0.1:{port}", "PATH": f"{docker.parent}:{os.environ['PATH']}"}
 
-    def run(self, *words, status=0, cwd=None):
-        done = subprocess.run([BINARY, *words], cwd=cwd or self.folder, env=self.env, capture_output=True, text=True, umask=0o022)
+    def run(self, *words, status=0, cwd=None, umask=0o022):
+        done = subprocess.run([BINARY, *words], cwd=cwd or self.folder, env=self.env, capture_output=True, text=True, umask=umask)
         assert done.returncode == status, done.stderr
         return done.stdout + done.stderr
 
@@ -62,7 +64,7 @@ class Cluster:
         return self.run("storage", "deploy-streams", "--image=test/node", *words, status=status)
 
     def files(self):
-        return {file.name: file.read_text() for file in self.directory.iterdir()}
+        return {file.name: file.read_text() for file in self.directory.iterdir() if file.name != "lock"}
 
     def is_certified(self, option, host):
         command = ["openssl", "verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", "ca.pem", option, host, "cert.pem"]
@@ -91,6 +93,17 @@ def test_the_command_leaves_a_project_that_a_plain_deploy_repeats(cluster):
     assert not cluster.is_certified("-verify_ip", "192.0.2.3")
     cluster.run("stack", "deploy", "streams", cwd=cluster.directory)
     assert cluster.deploys[1] == cluster.deploys[0]
+
+
+def test_the_built_image_runs_the_program_as_another_user_without_a_registry(cluster, docker_network):  # noqa: F811
+    host = docker_network.host("a")
+    cluster.env |= {"PATH": os.environ["PATH"], "DOCKER_HOST": f"unix://{host.socket}"}
+    for is_first in (True, False):  # The mock then refuses to receive the image.
+        printed = cluster.run("storage", "deploy-streams", status=1, umask=0o077)
+        assert "cannot receive images" in printed and ("building image" in printed) == is_first
+    image = re.search("^STREAMS_IMAGE=(.*)", cluster.files()[".env"], re.M)[1]
+    version = host.docker("run", "--user=65534", "--network=none", "--entrypoint=/bin/sh", image, "-c", "clouduler --version")
+    assert version == cluster.run("--version").strip()
 
 
 def test_a_later_run_keeps_secrets_and_edits_and_certifies_a_new_node(cluster):
