@@ -122,7 +122,8 @@ class CurlTransfer {
       set(CURLOPT_SEEKFUNCTION, &rewind_body);
       set(CURLOPT_SEEKDATA, this);
     }
-    headers_ = curl_slist_append(headers_, "Expect:");  // That header would cost a round trip.
+    // That header would cost a round trip. libcurl 7.88 would sign it although it is removed.
+    if (request_.s3_login.empty()) headers_ = curl_slist_append(headers_, "Expect:");
     for (const auto& [name, value] : request_.headers) {
       // libcurl removes a header that has nothing after its colon.
       const std::string line = value.empty() ? name + ";" : fmt::format("{}: {}", name, value);
