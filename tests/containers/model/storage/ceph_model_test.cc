@@ -1,10 +1,14 @@
 #include <gmock/gmock.h>
 
+#include "base/log/entry.h"
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/state/format.h"
 #include "containers/model/storage/ceph_changes.h"
 #include "containers/model/storage/ceph_health.h"
 #include "containers/model/storage/host_checks.h"
+#include "tests/base/support/golden.h"
+#include "tests/containers/model/state/stored_files.h"
+#include "tests/containers/support/container_world.h"
 
 namespace container::ceph_model_test {
 namespace {
@@ -195,6 +199,26 @@ TEST(CephApplyTest, TheRowChangesOnlyFromTheVersionThatTheProposerSaw) {
   command.row = Cluster(kMaxCephHosts + 1).row;
   command.row.version = state.ceph.version;
   EXPECT_EQ(apply_one(state, command).verdict, Verdict::invalid);
+}
+
+TEST(CephApplyTest, TheRowKeepsItsEncodingInTheLogAndInASnapshot) {
+  CephRow row = Cluster().row;
+  row.founder = "b";
+  row.members["c"].phase = CephPhase::removing;
+  row.gateways = CephGateways::on;
+  row.restarts = {{"a", CephDaemon::gateway}};
+  row.warnings = {"full"};
+  const Command command = SetCeph{row, "begun", 1};
+  tests::ContainerWorld world;
+  world.apply(command);
+  Words written = tests::snapshot_of(world.state());
+  written.push_back(cmdlog::encode_entry(cmdlog::Service::container, command));
+  Words kept = tests::entries_in(
+      tests::golden("containers/container_storage_10.bin", tests::file_of(written)));
+  ASSERT_EQ(kept, written);
+  EXPECT_TRUE(cmdlog::decode_entry<Command>(cmdlog::Service::container, kept.back()) == command);
+  kept.pop_back();
+  EXPECT_EQ(decode_snapshot(kept).value().ceph.members, row.members);
 }
 
 TEST(CephApplyTest, NewStorageTakesTheDriveNameOnlyIfNothingUsesTheOldOne) {

@@ -10,7 +10,8 @@ from conftest import ROOT, wait_for
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 DISKS = "a=/dev/sdb b=/dev/sdb c=/srv/disk"
 FILE = "/mnt/clouduler/ceph/kept"
-DROP_MONITORS, DELETE_ALL = map(textwrap.dedent, re.findall(r"```sh\n(.*?)```", (ROOT / "docs/how-to/containers-own-storage.md").read_text(), re.S))
+GUIDE = (ROOT / "docs/how-to/containers-own-storage.md").read_text()
+DROP_MONITORS, DELETE_ALL = map(textwrap.dedent, re.findall(r"```sh\n(.*?)```", GUIDE, re.S))
 
 
 def osd_uuids(host):
@@ -115,8 +116,8 @@ def test_a_trial_can_be_deleted_and_the_last_copy_rebuilds_the_storage(system, t
         c.power_off()
         a.sh("systemctl stop clouduler-daemon; clouduler emergency --confirm a; systemctl start clouduler-daemon")
         a.sh(DROP_MONITORS)
-        osds = " ".join(disk["osd"] for host in lab.wait("Ceph", lambda: (s := a.json("storage status"))["hosts"][0]["disks"][0]["osd"] and s)["hosts"][1:]
-                        for disk in host["disks"])
+        lab.wait("the monitor", lambda: a.ceph("fsid"))
+        osds = " ".join(host["disks"][0]["osd"] for host in a.json("storage status")["hosts"][1:])
         a.sh(f"ceph osd down {osds}; ceph osd out {osds}")
         d, _ = lab.join("d"), lab.join("e")
         a.sh("clouduler storage add d=/dev/sdb e=/dev/sdb --yes", timeout=600)

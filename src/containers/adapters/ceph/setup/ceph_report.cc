@@ -70,7 +70,7 @@ void read_daemons(const CephJson& json, CephReport& report) {
 container::CephGroup read_group(const CephJson& json, CephReport& report) {
   const std::string states = "+" + json.at("state").get<std::string>() + "+";
   const auto is = [&](const char* state) { return states.find(state) != std::string::npos; };
-  // Ceph 16 prints the epoch as text.
+  // Early releases of Ceph 16 print the epoch as text.
   const CephJson& epoch = json.at("reported_epoch");
   container::CephGroup group{
       .is_active = is("+active+") && !is("+stale+"),

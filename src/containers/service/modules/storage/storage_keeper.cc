@@ -55,7 +55,14 @@ ports::Task<core::Time> StorageKeeper::pass(container::StatePtr view) {
     plan = plan_ceph(*view, self, *setup, report);
   }
   std::string problem = plan.problem;
+  const auto earlier_warnings = std::exchange(unconfirmed_warnings_, std::nullopt);
   for (const container::CephStep& step : plan.steps) {
+    // Ceph passes through bad states for a moment whenever an OSD comes or goes.
+    if (step.kind == CephStepKind::record_warnings && step.warnings != earlier_warnings) {
+      unconfirmed_warnings_ = step.warnings;
+      plan.pause = kStorageRetryPause;
+      continue;
+    }
     const auto done = co_await carry_out(view, step);
     if (done) co_return core::Time(0);
     if (done.error().code == core::Errc::fenced) co_return kStorageRetryPause;

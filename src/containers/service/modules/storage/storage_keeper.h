@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "containers/model/storage/ceph_steps.h"
@@ -33,6 +34,7 @@ class StorageKeeper {
   const ModuleContext& context_;
   ports::CephHost& host_;
   std::string problem_;
+  std::optional<container::Words> unconfirmed_warnings_;  // Of the previous pass.
 };
 
 }  // namespace drivers

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/ports/signal.h"
 #include "containers/model/storage/ceph_changes.h"
 #include "containers/service/modules/storage/storage_keeper.h"
 #include "containers/service/modules/storage/storage_messages.h"
