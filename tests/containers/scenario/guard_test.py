@@ -133,6 +133,36 @@ def test_containers_outlive_a_dockerd_that_is_killed_and_its_next_start_if_it_is
     assert client.look("web.api.1-7-aa") == (keeps, False)
 
 
+@pytest.mark.parametrize("guarded", [pytest.param({}, id="all"), V1, SYSTEMD], indirect=True)
+def test_a_frozen_writer_is_thawed_at_its_deadline_or_by_a_new_guard_and_can_be_killed(guarded):
+    run = "web.api.1-7-aa"
+    client = start_writer(guarded, keeps=60)
+    guarded.keeper.kill()
+
+    def freeze(until):
+        assert client.ask(guard_client.FREEZE, run, until)[0] == guard_client.DONE
+        wait_for("the writer to freeze", lambda: client.is_frozen(run))
+        return now()
+
+    def next_write(after):
+        return wait_for("the writer to continue", lambda: [at for at in guarded.writes() if at > after])[0]
+
+    until = now() + 2
+    assert until - 0.1 < next_write(freeze(until)) < until + KILL_SEC
+    assert client.ask(guard_client.THAW, run)[0] == guard_client.PAST
+
+    frozen_at = freeze(now() + 600)
+    guarded.kill_guard()
+    guarded.start_guard()
+    client = GuardClient(guarded.socket)
+    next_write(frozen_at)
+    assert client.ask(guard_client.THAW, run)[0] == guard_client.PAST
+
+    freeze(now() + 600)
+    assert client.ask(guard_client.RENEW, seconds=now() + 0.2)[0] == guard_client.DONE
+    wait_for("the writer to be killed", lambda: client.look(run) == (False, True))
+
+
 def test_a_run_has_its_grace_after_the_deadline(guarded):
     client = start_writer(guarded, keeps=0.5, grace=1.5)
     guarded.keeper.kill()

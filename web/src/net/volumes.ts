@@ -46,3 +46,22 @@ export function locationOf(volume: Volume): string {
 export function volumePath(volume: Volume): string {
   return `/v1/volumes/${encodeURIComponent(volume.name)}`
 }
+
+export interface VolumeBackup {
+  state: "off" | "unset" | "paused" | "pending" | "ok" | "failed" | "overdue"
+  method: string
+  last_at: string | null
+  error: string | null
+}
+
+export interface VolumeBackups {
+  repository: string | null
+  volumes: { name: string, node: string, backup: VolumeBackup }[]
+  warnings: string[]
+}
+
+export interface VolumeQuota {
+  name: string
+  quota_bytes: number
+  used_bytes: number | null
+}

@@ -11,6 +11,7 @@ import { Table } from "../parts/table.tsx"
 import { Warnings } from "../parts/warnings.tsx"
 import type { Outcome } from "../releases/outcome.tsx"
 import { OutcomeNotice } from "../releases/outcome.tsx"
+import { useBackupColumns } from "./backup_columns.tsx"
 import { JobTable } from "./job_table.tsx"
 import { MoveVolumeDialog } from "./move_dialog.tsx"
 import { RemoveVolumeDialog } from "./remove_dialog.tsx"
@@ -52,6 +53,7 @@ export function VolumesPage() {
   const [outcome, setOutcome] = useState<Outcome>()
   const { data, error, refresh } = useLive<{ volumes: Volume[], warnings: string[] }>("/v1/volumes", EVERY_MS, TIMEOUT_MS)
   const nodes = useLive<{ nodes: NodeRow[] }>("/v1/nodes", EVERY_MS).data?.nodes
+  const backups = useBackupColumns()
   const found = data?.volumes.filter(one => matches(search, one.name, one.stack, locationOf(one), one.phase ?? null, usersText(one))) ?? []
   const select = (next: Action) => {
     setOutcome(undefined)
@@ -70,7 +72,7 @@ export function VolumesPage() {
       <Search label="Search by name or location" value={search} onInput={setSearch} />
     </header>
     <OutcomeNotice outcome={outcome} />
-    <Warnings warnings={data?.warnings} />
+    <Warnings warnings={[...data?.warnings ?? [], ...backups.warnings]} />
     {data ? <Table caption="Volumes" rows={found} keyOf={one => `${one.node}/${one.name}`}
       empty={search ? "No matching volumes." : "No volumes yet."}
       columns={[
@@ -81,6 +83,7 @@ export function VolumesPage() {
         { title: "phase", show: one => <Phase volume={one} /> },
         { title: "used by", kind: "wide", show: usersText },
         { title: "writers", kind: "wide", show: one => one.writers?.join(", ") },
+        ...backups.columns,
         { title: "", show: one => <Buttons volume={one} onSelect={select} /> },
       ]} /> : <Empty error={error} />}
     <JobTable />

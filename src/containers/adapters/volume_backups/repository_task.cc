@@ -62,6 +62,24 @@ core::Result<std::string> read_repository_id(const Restic& restic, const BackupT
                     "mount the right one, or switch with `clouduler volume backup-setup`");
 }
 
+/// Runs a command that needs a lock. If another lock is in its way, removes those that are stale
+/// and runs the command again.
+core::Result<ResticOutput> run_unlocking(const Restic& restic,
+                                         const std::vector<std::string>& arguments) {
+  TRY(ResticOutput result, restic.run(arguments));
+  if (result.status == 0 || result.errors.find("already locked") == std::string::npos)
+    return result;
+  TRY_VOID(restic.output_of({"unlock"}));
+  return restic.run(arguments);
+}
+
+core::Result<void> change_repository(const Restic& restic,
+                                     const std::vector<std::string>& arguments) {
+  TRY(const ResticOutput result, run_unlocking(restic, arguments));
+  if (result.status != 0) return restic.failure(arguments.front(), result);
+  return {};
+}
+
 /// Mounts the files as `data`, or a single file as `file`, in a new working directory, and returns
 /// that name. The snapshot then has the owner and mode of the volume's root, and the layout of a
 /// staging directory.
@@ -112,10 +130,10 @@ core::Result<BackupResult> save_snapshot(const Restic& restic, const BackupTask&
                                          const CopyTask& paths) {
   TRY_VOID(check_copy_path(paths));
   TRY(const std::string name, mount_snapshot_source(path_in_drive_snapshot(paths, task.source)));
-  TRY_VOID(restic.output_of({"unlock"}));  // It removes only stale locks.
   const VolumeSnapshot& about = task.snapshot;
   TRY(const ResticOutput result,
-      restic.run(
+      run_unlocking(
+          restic,
           {"backup", name, "--json", "--host=" + about.volume,
            fmt::format("--time={:%Y-%m-%d %H:%M:%S}", fmt::gmtime(about.at_ms / 1000)),
            fmt::format("--tag=clouduler,cluster={},stack={},node={},at={},set={}", about.cluster,
@@ -134,7 +152,7 @@ core::Result<BackupResult> save_snapshot(const Restic& restic, const BackupTask&
       result.status == 0 || (result.status == kIncompleteSnapshot && task.source.is_changing &&
                              has_only_vanished_files(result));
   if (is_whole && !saved.id.empty()) return saved;
-  if (!saved.id.empty()) (void)restic.run({"forget", saved.id});
+  if (!saved.id.empty()) (void)run_unlocking(restic, {"forget", saved.id});
   return restic.failure("backup", result);
 }
 
@@ -210,15 +228,15 @@ core::Result<void> stage_snapshot(const Restic& restic, const BackupTask& task,
 core::Result<void> expire_snapshots(const Restic& restic, const BackupTask& task) {
   const VolumeSnapshot& filter = task.snapshot;
   const container::Retention& keep = task.keep;
-  TRY_VOID(restic.output_of(
+  return change_repository(
+      restic,
       {"forget", "--quiet", "--group-by=host", "--host=" + filter.volume,
        fmt::format("--tag=clouduler,cluster={}{}", filter.cluster,
                    filter.node.empty() ? "" : ",node=" + filter.node),
        fmt::format("--keep-last={}", keep.last), fmt::format("--keep-hourly={}", keep.hourly),
        fmt::format("--keep-daily={}", keep.daily), fmt::format("--keep-weekly={}", keep.weekly),
        fmt::format("--keep-monthly={}", keep.monthly),
-       fmt::format("--keep-yearly={}", keep.yearly)}));
-  return {};
+       fmt::format("--keep-yearly={}", keep.yearly)});
 }
 
 }  // namespace
@@ -233,7 +251,7 @@ core::Result<BackupResult> run_repository_task(const BackupTask& task, const Cop
     case BackupTask::Step::list: return list_snapshots(restic);
     case BackupTask::Step::stage: TRY_VOID(stage_snapshot(restic, task, paths)); break;
     case BackupTask::Step::expire: TRY_VOID(expire_snapshots(restic, task)); break;
-    case BackupTask::Step::prune: TRY_VOID(restic.output_of({"prune", "--quiet"})); break;
+    case BackupTask::Step::prune: TRY_VOID(change_repository(restic, {"prune", "--quiet"})); break;
     default: break;
   }
   return result;

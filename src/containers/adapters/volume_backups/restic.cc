@@ -26,6 +26,7 @@ constexpr core::Time kResticStallTimeout = std::chrono::minutes(5);
 constexpr std::uint64_t kResticProgressBytes = std::uint64_t{64} << 10;
 constexpr std::size_t kMaxResticOutputBytes = std::size_t{64} << 20;
 constexpr std::size_t kMaxResticErrorBytes = 600;
+constexpr int kProgramNotExecutable = 126;
 constexpr int kProgramNotFound = 127;
 
 /// The bytes that the process has read and written, including those on sockets.
@@ -141,7 +142,7 @@ core::Result<ResticOutput> Restic::run(const std::vector<std::string>& arguments
                                                         arguments.front(), WTERMSIG(*status)));
   }
   result.status = WEXITSTATUS(*status);
-  if (result.status != kProgramNotFound) return result;
+  if (result.status != kProgramNotFound && result.status != kProgramNotExecutable) return result;
   return core::fail(core::Errc::conflict, "restic is not installed",
                     "install it on every node, for example with `apt install restic`");
 }

@@ -141,7 +141,7 @@ std::string restore_plan_text(const ApiJson& plan) {
               "\n";
     }
   }
-  return (text.empty() ? "no volume awaits a restore\n" : text) + warnings_text(plan);
+  return (text.empty() ? "no volume is missing\n" : text) + warnings_text(plan);
 }
 
 core::Result<ApiJson> restore_selection(const AdminCall& call) {
@@ -199,8 +199,7 @@ CommandSpec volume_restore_command() {
       .arguments = {"NAME...?"},
       .flags = api_flags(
           {volume_stack_flag("Restore all volumes of this stack"),
-           without_variable(
-               {"all", "", "", "Restore every volume that is missing or whose backups are paused"}),
+           without_variable({"all", "", "", "Restore every volume whose data is missing"}),
            without_variable({"snapshot", "ID", "",
                              "Snapshot to restore instead of the latest; for several volumes, "
                              "any snapshot of the wanted backup"}),

@@ -96,7 +96,9 @@ Outcome apply_one(State& state, const FailVolumeBackup& command) {
       command.why.empty()) {
     return {.verdict = Verdict::invalid};
   }
-  record_backup_failure(state, command.volumes, command.why, command.at_ms);
+  if (!record_backup_failure(state, command.volumes, command.why, command.at_ms)) {
+    return {.verdict = Verdict::redundant};
+  }
   note(state, command.at_ms, "volume-job-failed", "backup",
        fmt::format("{} failed: {}", command.volumes.front().name, command.why));
   return {};
@@ -104,8 +106,13 @@ Outcome apply_one(State& state, const FailVolumeBackup& command) {
 
 Outcome apply_one(State& state, const ReportRetention& command) {
   if (!state.cluster.supports(feature::kVolumeBackups)) return {.verdict = Verdict::invalid};
-  state.volume_backups.retention_problem = command.problem;
-  if (command.has_pruned) state.volume_backups.pruned_ms = command.at_ms;
+  VolumeBackups& backups = state.volume_backups;
+  const core::WallMs pruned_ms = command.has_pruned ? command.at_ms : backups.pruned_ms;
+  if (command.problem == backups.retention_problem && pruned_ms == backups.pruned_ms) {
+    return {.verdict = Verdict::redundant};
+  }
+  backups.retention_problem = command.problem;
+  backups.pruned_ms = pruned_ms;
   return {};
 }
 

@@ -42,14 +42,17 @@ void track_volume_changes(State& state, const VolumeChanges& changes, core::Wall
   }
 }
 
-void record_backup_failure(State& state, const std::vector<VolumeKey>& volumes,
+bool record_backup_failure(State& state, const std::vector<VolumeKey>& volumes,
                            const std::string& why, core::WallMs at_ms) {
+  bool changes = false;
   for (const VolumeKey& key : volumes) {
     if (!state.volumes.rows.contains(key)) continue;
     VolumeBackupRecord& record = state.volume_backups.records[key];
+    changes = changes || record.problem != why || record.failed_ms != at_ms;
     record.problem = why;
     record.failed_ms = at_ms;
   }
+  return changes;
 }
 
 }  // namespace container

@@ -14,7 +14,8 @@ namespace container {
 /// comes from a git backup, or loses its data in another way than by `volume rm`, is paused.
 void track_volume_changes(State& state, const VolumeChanges& changes, core::WallMs at_ms);
 
-void record_backup_failure(State& state, const std::vector<VolumeKey>& volumes,
+/// Returns whether a record has changed.
+bool record_backup_failure(State& state, const std::vector<VolumeKey>& volumes,
                            const std::string& why, core::WallMs at_ms);
 
 }  // namespace container

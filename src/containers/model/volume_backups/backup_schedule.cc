@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "containers/model/drives/mounts.h"
 #include "containers/model/volumes/volume_table.h"
 
 namespace container {
@@ -61,11 +62,8 @@ std::string warned_volumes_text(Words names) {
 }  // namespace
 
 bool is_cephfs_drive(const State& state, const std::string& drive) {
-  return std::ranges::any_of(state.nodes, [&drive](const auto& node) {
-    const auto offered = node.second.facts.drives.find(drive);
-    const auto mount = node.second.mounts.find(drive);
-    return (offered != node.second.facts.drives.end() && !offered->second.client.empty()) ||
-           (mount != node.second.mounts.end() && !mount->second.client.empty());
+  return std::ranges::any_of(state.nodes, [&](const auto& node) {
+    return !mount_of(state, node.first, drive).client.empty();
   });
 }
 

@@ -57,11 +57,7 @@ core::Result<std::set<VolumeKey>> select_restored_copies(const State& state,
   if (!selection.volumes.empty()) return select_named_copies(state, selection);
   std::set<VolumeKey> keys;
   for (const auto& [key, row] : state.volumes.rows) {
-    const auto copies = copies_of(state.volumes, key.name);
-    // A pause covers all copies, of which some may have kept their data.
-    const bool is_awaited =
-        row.phase == VolumePhase::missing ||
-        (state.volume_backups.paused.contains(key.name) && std::ranges::distance(copies) == 1);
+    const bool is_awaited = row.phase == VolumePhase::missing;
     if (!row.is_retired() && (selection.is_all ? is_awaited : row.stack == selection.stack)) {
       keys.insert(key);
     }

@@ -15,7 +15,7 @@ namespace container {
 struct RestoreSelection {
   Words volumes = {};
   std::string stack = {};
-  bool is_all = false;        // The volumes that are missing or paused.
+  bool is_all = false;        // The volumes that are missing.
   std::string snapshot = {};  // The beginning of an ID. Empty: the latest.
   std::string node = {};      // Selects a copy, or the new node of volumes that have none.
 };

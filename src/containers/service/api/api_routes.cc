@@ -449,8 +449,8 @@ Section volume_backup_section() {
                   "cluster:str}]}"}},
     {kPost, "/v1/volume-backups/restore-plan", kOperator, kListenerLimit,
      with<plan_volume_restore_request>,
-     "Chooses the snapshots for a restore of `volumes`, of a `stack`, or of `all` missing and "
-     "paused volumes. It changes nothing.",
+     "Chooses the snapshots for a restore of `volumes`, of a `stack`, or of `all` missing "
+     "volumes. It changes nothing.",
      {.request = "{volumes?:[str], stack?:str, all?:bool, snapshot?:str, node?:str}",
       .response = "{groups:[{volumes:[RestoredVolume]}], warnings:[str]}"}},
     {kPost, "/v1/volume-backups/restore", kOperator, kListenerLimit, with<begin_volume_restore>,

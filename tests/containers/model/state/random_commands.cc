@@ -32,6 +32,9 @@ class Proposer {
     if (state_.cluster.supports(container::feature::kVolumeRows) && random_.chance(12)) {
       return random_volume_command(random_, state_);
     }
+    if (state_.cluster.supports(container::feature::kVolumeBackups) && random_.chance(4)) {
+      return random_backup_command(random_, state_);
+    }
     if (has_operations() && random_.chance(20)) return operations_command();
     switch (random_.below(33)) {
       case 0:

@@ -5,6 +5,7 @@
 
 #include "base/core/random.h"
 #include "containers/model/state/command.h"
+#include "containers/model/volume_backups/backup_schedule.h"
 #include "containers/model/volumes/node_volumes.h"
 #include "containers/model/volumes/volume_table.h"
 
@@ -33,6 +34,37 @@ inline container::Command random_job_command(core::Random& random, const contain
                 .transfers = {transfer},
                 .token = std::to_string(random.next())};
   if (key.node.empty()) job.transfers.front().to_node.clear();
+  return container::BeginVolumeJob{job, state.applied};
+}
+
+/// A command about volume backups or quotas that often applies to `state`.
+inline container::Command random_backup_command(core::Random& random,
+                                                const container::State& state) {
+  const container::VolumeBackups& backups = state.volume_backups;
+  if (const core::Index id = running_backup(state); id != core::Index{}) {
+    const container::VolumeJob& job = state.volume_jobs.at(id);
+    if (job.is_saved) return container::EndVolumeJob{.job = id, .attempt = job.attempt};
+    return container::CompleteVolumeBackup{
+        id, job.attempt, backups.settings.repository_id,
+        std::vector(job.transfers.size(), container::SavedSnapshot{"0000000a", 1, 1})};
+  }
+  const auto [key, row] = random_entry(random, state.volumes.rows);
+  const auto method = container::BackupMethod{static_cast<std::uint8_t>(random.below(5))};
+  switch (random.below(6)) {
+    case 0:
+      return container::SetVolumeBackupSettings{{"/nas", std::string(64, "ab"[random.below(2)])},
+                                                backups.version};
+    case 1:
+      return container::SetVolumePolicy{key.name, container::BackupRule{method}, random.below(2),
+                                        random.chance(50)};
+    case 2: return container::FailVolumeBackup{{key}, "it failed"};
+    case 3: return container::ReportRetention{"", true, 1};
+    default: break;
+  }
+  const container::VolumeJob job{.kind = container::VolumeJob::Kind::backup,
+                                 .transfers = {{key, key.node, row.storage}},
+                                 .token = std::to_string(random.next()),
+                                 .is_live = random.chance(50)};
   return container::BeginVolumeJob{job, state.applied};
 }
 

@@ -15,7 +15,7 @@ FILESYSTEM = "fs"
 USER = "clouduler"
 PORTS = "{3300, 6800-7300}"
 # The capabilities that docs/how-to/containers-cephfs.md gives the daemon.
-USER_CAPS = {"mon": 'allow r, allow command "osd blocklist"', "mds": "allow rw", "osd": f"allow rw tag cephfs data={FILESYSTEM}"}
+USER_CAPS = {"mon": 'allow r, allow command "osd blocklist"', "mds": "allow rwps", "osd": f"allow rw tag cephfs data={FILESYSTEM}"}
 DAEMON_CAPS = {
     "osd": {"mon": "allow profile osd", "mgr": "allow profile osd", "osd": "allow *"},
     "mds": {"mon": "allow profile mds", "mgr": "allow profile mds", "osd": "allow rwx", "mds": "allow *"},

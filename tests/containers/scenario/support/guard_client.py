@@ -7,7 +7,7 @@ import struct
 import sys
 import time
 
-WATCH, RELEASE, KILL, RENEW, LOOK, LIST = range(1, 7)
+WATCH, RELEASE, KILL, RENEW, LOOK, LIST, FREEZE, THAW = range(1, 9)
 DONE, FENCED, PAST, NOT_FOUND, KILLED, FULL, INVALID, BUSY, FAILED = range(9)
 
 
@@ -46,6 +46,9 @@ class GuardClient:
         verdict, text = self.ask(WATCH, run, grace)
         assert verdict == DONE, verdict
         return text.decode()
+
+    def is_frozen(self, run):
+        return bool(self.ask(LOOK, run)[1][0] & 4)
 
     def look(self, run):
         """(something runs in it, it was killed)"""

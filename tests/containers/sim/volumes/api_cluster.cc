@@ -8,6 +8,8 @@
 #include "containers/model/state/format.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/modules/run/run_module.h"
+#include "containers/service/modules/volume_backups/volume_backups_module.h"
+#include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
 #include "containers/service/restore/cluster_restorer.h"
 #include "tests/base/support/lone_exchange.h"
@@ -42,11 +44,12 @@ class ApiCluster::Channel final : public ports::AdminChannel {
 
 /// The parts of a daemon's process that ContainerHost does not have.
 struct ApiCluster::Daemon {
-  Daemon(drivers::ContainerNode& node, drivers::VolumeJobsModule* jobs)
+  Daemon(drivers::ContainerNode& node, drivers::VolumeJobsModule* jobs, SimVolumeBackups& storage)
       : context(node.module_context()),
         volumes(context,
                 {node.node_ports().volumes, node.node_ports().data, node.node_ports().copies},
                 [&node] { node.reconciler().volumes().refresh_soon(); }),
+        backups({jobs->context(), storage, storage, exec, node.node_ports().guard}),
         api(node, context.timers, context.logic, tokens, options(jobs)) {}
 
   drivers::ContainerApiOptions options(drivers::VolumeJobsModule* jobs) {
@@ -57,6 +60,7 @@ struct ApiCluster::Daemon {
     };
     made.modules.volumes = &volumes;
     made.modules.volume_jobs = jobs;
+    made.modules.volume_backups = &backups;
     made.modules.run = &runs;
     return made;
   }
@@ -64,6 +68,8 @@ struct ApiCluster::Daemon {
   drivers::ModuleContext context;
   drivers::VolumesModule volumes;
   drivers::RunModule runs{context};
+  FakeExecRunner exec{context.logic};
+  drivers::VolumeBackupsModule backups;
   drivers::TokenBook tokens;
   drivers::ContainerApi api;
 };
@@ -75,6 +81,7 @@ struct ApiCluster::Site {
   PeerNet net;
   RaftJudge judge;
   ContainerHosts hosts;
+  std::vector<std::unique_ptr<SimVolumeBackups>> backups;
   std::array<std::shared_ptr<Daemon>, kNodes> daemons;
 };
 
@@ -87,6 +94,14 @@ ApiCluster::~ApiCluster() {
 
 ContainerHost& ApiCluster::host(std::uint32_t node) {
   return *sites_.back()->hosts.at(node - 1);
+}
+
+SimVolumeBackups& ApiCluster::volume_backups(std::uint32_t node) {
+  return *sites_.back()->backups.at(node - 1);
+}
+
+FakeExecRunner& ApiCluster::exec(std::uint32_t node) {
+  return sites_.back()->daemons.at(node - 1)->exec;
 }
 
 void ApiCluster::note(const std::string& line) {
@@ -127,7 +142,9 @@ void ApiCluster::add_machine(std::uint32_t node) {
   };
   made.on_log_fatal = [this](const std::string& why) { failure_ = "a daemon has ended: " + why; };
   made.on_fatal = [&made](const core::Error& error) { made.on_log_fatal(error.context); };
-  if (sites_.size() > 1) {
+  site.backups.push_back(
+      std::make_unique<SimVolumeBackups>(made.timers(), made.volumes(), backup_storage_));
+  if (sites_.size() > 1 && keeps_data) {
     ContainerHost& old = *sites_[sites_.size() - 2]->hosts.at(node - 1);
     made.machine().volumes = old.machine().volumes;
     for (const auto& [storage, data] : old.volumes().all()) made.volumes().provide(storage) = *data;
@@ -142,7 +159,9 @@ void ApiCluster::start_daemon(std::uint32_t node) {
   if (!host(node).has_power()) host(node).machine().start_engine();
   host(node).restore_power();
   host(node).start_daemon();
-  daemon = std::make_shared<Daemon>(*host(node).daemon(), host(node).volume_jobs());
+  daemon = std::make_shared<Daemon>(*host(node).daemon(), host(node).volume_jobs(),
+                                    volume_backups(node));
+  if (has_volume_backups) world_.spawn(core::NodeId{node}, daemon->backups.run());
 }
 
 void ApiCluster::start_all() {
@@ -182,6 +201,7 @@ core::Result<void> ApiCluster::join(std::uint32_t node) {
 
 core::Result<void> ApiCluster::found() {
   for (std::uint32_t node = 1; node <= kNodes && !sites_.empty(); ++node) cut_power(node);
+  if (!keeps_data) contents_.clear();
   sites_.push_back(std::make_unique<Site>(timers_, world_.random()));
   for (std::uint32_t node = 1; node <= kNodes; ++node) add_machine(node);
   for (std::uint32_t node = 1; node <= kNodes; ++node) TRY_VOID(join(node));

@@ -10,6 +10,8 @@
 #include "containers/service/api/json/view_json.h"
 #include "sim/containers/container_host.h"
 #include "sim/containers/container_judge.h"
+#include "sim/containers/modules/exec_runner.h"
+#include "sim/containers/volumes/sim_volume_backups.h"
 
 namespace sim {
 
@@ -45,6 +47,10 @@ class ApiCluster {
   void start_all();
 
   ContainerHost& host(std::uint32_t node);
+  SimBackupStorage& backup_storage() { return backup_storage_; }
+  SimVolumeBackups& volume_backups(std::uint32_t node);
+  /// Of the node's present daemon.
+  FakeExecRunner& exec(std::uint32_t node);
   SimWorld& world() { return world_; }
 
   void note(const std::string& line);
@@ -54,6 +60,8 @@ class ApiCluster {
 
   /// Called for each new machine, before its daemon starts.
   std::function<void(ContainerHost&)> on_machine = [](ContainerHost&) {};
+  bool has_volume_backups = false;  // The daemons run the schedule and keep quotas.
+  bool keeps_data = true;           // False: found() begins with empty disks and drives.
 
  private:
   class Channel;
@@ -69,6 +77,7 @@ class ApiCluster {
   SimTimers timers_{world_};
   DriveMarks marks_;
   DriveContents contents_;
+  SimBackupStorage backup_storage_;
   SimBackupRemote remote_{world_};
   std::vector<std::unique_ptr<Site>> sites_;  // The last one is the present cluster.
   drivers::AdminClient client_;

@@ -66,6 +66,17 @@ Task<Result<void>> store_backup_secret(const ApiCall& call, std::string name, st
   co_return Result<void>();
 }
 
+/// A repeated setup must not replace the cluster's repository while its storage is unmounted.
+Task<Result<std::string>> open_chosen_repository(const BackupContext& context,
+                                                 ports::RepositoryAccess access, bool may_create) {
+  const bool is_in_use = context.view()->volume_backups.settings.repository == access.location;
+  const auto id = co_await context.repository.open(access, may_create && !is_in_use);
+  if (id || !is_in_use || !may_create) co_return id;
+  co_return core::fail(Errc::conflict, id.error().problem(),
+                       "the cluster already has a repository at this location; if that is lost, "
+                       "first run `clouduler settings set volume_backups.repository=`");
+}
+
 Task<container::Words> repository_warnings(const BackupContext& context) {
   const container::StatePtr view = context.view();
   TaskGroup<core::NodeId, Result<std::uint64_t>> checks(context.jobs.logic);
@@ -184,10 +195,7 @@ ApiTask set_backup_repository(ApiCall& call) {
   } else if (call.body.contains("s3_credentials")) {
     co_return core::fail(Errc::invalid, "S3 credentials need a repository that begins with s3:");
   }
-  // A repeated setup must not replace the cluster's repository while its storage is unmounted.
-  const container::VolumeBackupSettings present = context.view()->volume_backups.settings;
-  const bool is_same = present.repository == access.location;
-  CO_TRY(access.id, co_await context.repository.open(access, may_create && !is_same));
+  CO_TRY(access.id, co_await open_chosen_repository(context, access, may_create));
 
   std::string name = container::kBackupPasswordSecret;
   CO_TRY_VOID(co_await store_backup_secret(call, name, access.password));

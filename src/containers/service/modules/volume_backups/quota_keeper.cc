@@ -66,7 +66,7 @@ std::vector<Sample> QuotaKeeper::samples() const {
   std::vector<Sample> samples;
   for (const auto& [name, kept] : kept_) {
     if (kept.quota_bytes == 0 || !kept.used_bytes) continue;
-    samples.push_back(sample_of("clouduler_volume_used_bytes",
+    samples.push_back(sample_of("clouduler_container_volume_used_bytes",
                                 "Size of the files in a volume that has a quota",
                                 Sample::Kind::gauge, static_cast<double>(*kept.used_bytes)));
     samples.back().labels = {{"volume", name}};

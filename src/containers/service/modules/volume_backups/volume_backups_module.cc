@@ -165,8 +165,8 @@ std::vector<Sample> VolumeBackupsModule::samples() const {
   const container::StatePtr view = context_.view();
   std::vector<Sample> samples = quotas_.samples();
   for (const auto& [name, policy] : view->volumes.policies) {
-    if (policy.quota_bytes.value_or(0) == 0) continue;
-    samples.push_back(sample_of("clouduler_volume_quota_bytes", "Quota of a volume",
+    if (policy.quota_bytes.value_or(0) == 0 || copies_of(view->volumes, name).empty()) continue;
+    samples.push_back(sample_of("clouduler_container_volume_quota_bytes", "Quota of a volume",
                                 Sample::Kind::gauge, static_cast<double>(*policy.quota_bytes)));
     samples.back().labels = {{"volume", name}};
   }
@@ -176,10 +176,10 @@ std::vector<Sample> VolumeBackupsModule::samples() const {
     if (status.health == BackupHealth::off) continue;
     const bool is_sound =
         status.health == BackupHealth::ok || status.health == BackupHealth::pending;
-    samples.push_back(volume_gauge("clouduler_volume_last_backup_timestamp_seconds",
+    samples.push_back(volume_gauge("clouduler_container_volume_last_backup_timestamp_seconds",
                                    "Time of the data in a volume's last backup; 0 if it has none",
                                    key, static_cast<double>(status.record.last.at_ms) / 1000));
-    samples.push_back(volume_gauge("clouduler_volume_backup_healthy",
+    samples.push_back(volume_gauge("clouduler_container_volume_backup_healthy",
                                    "0 if a volume's backup has failed, is overdue, is paused or "
                                    "has no method",
                                    key, is_sound ? 1 : 0));
