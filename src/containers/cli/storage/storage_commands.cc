@@ -34,7 +34,7 @@ core::Result<ApiJson> storage_request(const AdminCall& call, const std::string& 
   } else if (change == "replace") {
     TRY(request, disk_argument(call.arguments.at(0)));
     request["old"] = call.flags.text("old");
-  } else if (!call.arguments.empty()) {
+  } else if (change == "remove" || (change == "restart" && !call.arguments.at(0).empty())) {
     const std::string& word = call.arguments.front();
     const std::size_t equals = change == "remove" ? word.find('=') : std::string::npos;
     request["node"] = word.substr(0, equals);
@@ -92,8 +92,12 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
   if (is_dry) co_return call.show(*planned, text);
   tell("{}", text);
   if (!plan.empty()) {
-    CO_TRY(const bool agrees, is_confirmed ? core::Result<bool>(true) : ask_consent("Continue?"));
-    if (!agrees) co_return core::fail(core::Errc::conflict, "cancelled; nothing was changed");
+    const auto agrees = is_confirmed ? core::Result<bool>(true) : ask_consent("Continue?");
+    if (!agrees) {
+      co_return core::fail(core::Errc::invalid, "stdin is not a terminal, so nothing was changed",
+                           "pass --yes to confirm the plan");
+    }
+    if (!*agrees) co_return core::fail(core::Errc::conflict, "cancelled; nothing was changed");
     request["dry_run"] = false;
     const auto applied = co_await call.client.post(target, request);
     if (!applied) co_return list_problems(applied.error());

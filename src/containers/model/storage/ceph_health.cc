@@ -51,6 +51,19 @@ void assess_space(const CephReport& report, CephHealth& health) {
   }
 }
 
+/// With spare disks, the storage can be healthy although one has failed.
+void warn_of_failed_disks(const CephRow& row, const CephReport& report, Words& warnings) {
+  for (const auto& [node, member] : row.members) {
+    for (const CephDisk& disk : member.disks) {
+      const CephOsd* osd = find_osd(report, disk.uuid);
+      if (disk.phase != CephPhase::active || (osd != nullptr && osd->is_up)) continue;
+      warnings.push_back(fmt::format(
+          "the disk {} of node {} is down; if it has failed, run `clouduler storage replace`",
+          disk.device, node));
+    }
+  }
+}
+
 /// Returns the first reason why some host must not fail, or nothing.
 std::string weakest_point(const CephRow& row, const CephReport& report) {
   for (const auto& [node, member] : row.members) {
@@ -70,7 +83,7 @@ void assess_condition(const CephRow& row, const CephReport& report, CephHealth& 
   }
   const std::size_t copies = current_copies(report);
   health.copies = copies;
-  if (!std::ranges::all_of(report.groups, &CephGroup::is_active)) {
+  if (!all_groups_are_active(report)) {
     return set(CephCondition::unavailable,
                "some data cannot be read or written until two of its disks are up and in sync");
   }
@@ -110,6 +123,10 @@ const CephOsd* find_osd(const CephReport& report, const std::string& uuid) {
   return found == report.osds.end() ? nullptr : &*found;
 }
 
+bool all_groups_are_active(const CephReport& report) {
+  return std::ranges::all_of(report.groups, &CephGroup::is_active);
+}
+
 OsdIds osds_on(const CephReport& report, const std::string& node) {
   OsdIds ids;
   for (const CephOsd& osd : report.osds) {
@@ -136,8 +153,7 @@ std::size_t current_copies(const CephReport& report, const OsdIds& without) {
 
 std::string why_disks_are_needed(const CephReport& report, const OsdIds& osds) {
   if (!report.has_statistics) return "no Ceph manager responds, so the copies cannot be counted";
-  const bool is_active = std::ranges::all_of(report.groups, &CephGroup::is_active);
-  if (is_active && current_copies(report, osds) >= kMinCephCopies) return "";
+  if (all_groups_are_active(report) && current_copies(report, osds) >= kMinCephCopies) return "";
   return "some data would have fewer than two current copies";
 }
 
@@ -185,6 +201,7 @@ CephHealth assess(const CephRow& row, const CephReport* report) {
   if (report != nullptr) {
     assess_condition(row, *report, health);
     assess_space(*report, health);
+    warn_of_failed_disks(row, *report, health.warnings);
     if (report->is_rebuilding && report->object_copies != 0) {
       const std::uint64_t left = std::min(report->copies_to_rebuild, report->object_copies);
       // The work is measured against one copy of everything, which is what a host holds.

@@ -16,6 +16,8 @@ std::string ceph_name(const std::string& node);
 
 const CephOsd* find_osd(const CephReport& report, const std::string& uuid);
 
+bool all_groups_are_active(const CephReport& report);
+
 using OsdIds = std::set<std::uint32_t>;
 OsdIds osds_on(const CephReport& report, const std::string& node);
 

@@ -91,6 +91,13 @@ TEST(CephHealthTest, ThreeCopiesAreNotHealthyWithoutSpareMonitorsAndMetadataServ
   EXPECT_THAT(cluster.health().summary, HasSubstr("no metadata server could take over"));
 }
 
+TEST(CephHealthTest, AFailedDiskIsReportedEvenAfterItsDataWasRebuilt) {
+  Cluster cluster(4);
+  cluster.report.osds[3].is_up = false;
+  EXPECT_EQ(cluster.health().condition, CephCondition::healthy);
+  EXPECT_THAT(cluster.health().warnings, ElementsAre(HasSubstr("/sdb of node d is down")));
+}
+
 TEST(CephHealthTest, NothingIsSafeWithoutStatistics) {
   Cluster cluster;
   cluster.report.has_statistics = false;

@@ -71,7 +71,8 @@ def check_restart_and_shutdown(lab):
     lab.wait_settled()
     assert len(after := set(c.sh(daemons).split())) == 4 and not before & after
     c.sh("systemctl start --job-mode=replace-irreversibly poweroff.target")
-    assert c.sh(f"{daemons} || pgrep ceph-fuse || tail /var/log/clouduler.log").count("drive ceph is unmounted") == 1
+    lab.wait("Ceph to stop", lambda: c.sh("pgrep ^ceph || echo none") == "none\n")
+    assert "drive ceph is unmounted" in c.sh("tail -n 1 /var/log/clouduler.log")
     c.power_off()
     c.power_on()
     lab.wait_settled()

@@ -28,6 +28,7 @@ ln -s pts/ptmx /run/dev/ptmx
 for name in pts shm; do mkdir /run/dev/$name && mount --rbind /dev/$name /run/dev/$name; done
 mount --rbind /run/dev /dev
 mkdir -p /mnt/nas && mount --bind "$NAS" /mnt/nas
+mount --make-rshared /
 install -d -o ceph -g ceph -m 770 /run/ceph
 mkdir -p /run/systemd/system/clouduler-daemon.service.d && cd /run/systemd/system
 echo '[Unit]' >multi-user.target

@@ -11,6 +11,7 @@
 #include "base/adapters/files/shared_folder.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/core/encoding/number.h"
+#include "base/core/json/json_reader.h"
 #include "containers/adapters/ceph/setup/ceph_files.h"
 #include "containers/adapters/ceph/setup/ceph_tools.h"
 
@@ -114,17 +115,19 @@ core::Result<std::string> new_keyring(const std::string& entity, const Words& se
   return text;
 }
 
-core::Result<void> wait_for_monitor(const std::string& name) {
+/// Waits until a monitor has joined the quorum, or an OSD is up.
+core::Result<void> wait_for_daemon(const std::string& kind, const std::string& id) {
+  const Words query{"daemon", kind + "." + id, kind == "mon" ? "mon_status" : "status"};
   const auto deadline = std::chrono::steady_clock::now() + kCephToolTimeout;
   while (std::chrono::steady_clock::now() < deadline) {
-    const std::string status = ceph_admin({"daemon", "mon." + name, "mon_status"}).value_or("");
-    for (const char* state : {R"("state": "leader")", R"("state": "peon")"}) {
-      if (status.find(state) != std::string::npos) return {};
+    const auto status = core::json_or_null<nlohmann::json>(ceph_admin(query).value_or(""));
+    for (const char* state : {"leader", "peon", "active"}) {
+      if (status.contains("state") && status["state"] == state) return {};
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(500));
+    std::this_thread::sleep_for(std::chrono::seconds(1));
   }
-  return core::fail(core::Errc::unknown, "the monitor has not joined the others",
-                    fmt::format("see /var/log/ceph/ceph-mon.{}.log", name));
+  return core::fail(core::Errc::unknown, unit_of(kind, id) + " has not joined the cluster",
+                    fmt::format("see /var/log/ceph/ceph-{}.{}.log", kind, id));
 }
 
 /// `notice` tells Ceph that the daemons have stopped. Clients then need no timeout, and the next
@@ -133,11 +136,11 @@ core::Result<void> restart_units(const std::string& kind, const Words& ids, cons
   if (ids.empty()) return {};
   Words command{"stop"};
   for (const std::string& id : ids) command.push_back(unit_of(kind, id));
-  TRY_VOID(systemctl(command));
-  const auto noticed = notice.empty() ? core::Result<std::string>() : ceph_admin(notice);
+  core::Result<void> stopped = systemctl(command);
+  if (stopped && !notice.empty()) stopped = ceph_admin_each({notice});
   command[0] = "start";
   TRY_VOID(systemctl(command));
-  return noticed.map([](const std::string&) {});
+  return stopped;
 }
 
 }  // namespace
@@ -179,7 +182,7 @@ core::Result<void> add_ceph_host(const std::string& name) {
     return ceph_admin_each({{"auth", "get", "mon.", "-o", work + "/keyring"},
                             {"mon", "getmap", "-o", work + "/monmap"}});
   }));
-  TRY_VOID(wait_for_monitor(name));
+  TRY_VOID(wait_for_daemon("mon", name));
   TRY_VOID(store_daemon_key(ceph_daemon_folder("mgr", name), "mgr." + name,
                             {"mon", "allow profile mgr", "osd", "allow *", "mds", "allow *"}));
   TRY_VOID(enable_daemon("mgr", name));
@@ -215,7 +218,8 @@ core::Result<void> add_ceph_disk(const container::CephDisk& disk) {
                             "--osd-objectstore=bluestore", "--log-file="}));
   }
   TRY_VOID(run_ceph_tool({"chmod", "o=", disk.path}));
-  return enable_daemon("osd", id);
+  TRY_VOID(enable_daemon("osd", id));
+  return wait_for_daemon("osd", id);
 }
 
 core::Result<void> add_ceph_gateway(const std::string& name) {
@@ -242,7 +246,7 @@ core::Result<void> restart_ceph_daemon(container::CephDaemon daemon, const std::
   switch (daemon) {
     case CephDaemon::monitor:
       TRY_VOID(restart_units("mon", {name}, {}));
-      return wait_for_monitor(name);
+      return wait_for_daemon("mon", name);
     case CephDaemon::manager: return restart_units("mgr", {name}, {"mgr", "fail", name});
     case CephDaemon::metadata_server: return restart_units("mds", {name}, {"mds", "fail", name});
     case CephDaemon::gateway: return restart_units("radosgw", ceph_daemon_ids("radosgw"), {});

@@ -77,6 +77,7 @@ osd_heartbeat_interval = 1
 osd_heartbeat_grace = 5
 osd_mon_report_interval = 1
 mon_osd_adjust_heartbeat_grace = false
+osd_fast_shutdown_notify_mon = true
 osd_max_backfills = 4
 osd_recovery_sleep_hdd = 0.01
 mon_lease = 2
@@ -194,6 +195,8 @@ StartLimitIntervalSec=0
 [Service]
 Restart=always
 RestartSec=5
+# An active metadata server can hang while it stops. Every daemon is safe to kill.
+TimeoutStopSec=20
 # Otherwise a daemon that gets the same process ID after a reboot is taken for its predecessor.
 Environment=CEPH_USE_RANDOM_NONCE=1
 )";

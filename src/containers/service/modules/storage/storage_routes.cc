@@ -19,6 +19,8 @@ using core::Errc;
 using ChangeResult = core::Result<CephChange>;
 
 constexpr std::size_t kMaxDevicePathBytes = 512;
+/// After a disk has come or gone, placement groups are inactive for a few seconds.
+constexpr core::Time kPeeringTime = std::chrono::seconds(15);
 
 tl::unexpected<core::Error> no_storage() {
   return core::fail(Errc::conflict, "the cluster has no storage of its own",
@@ -65,7 +67,13 @@ core::Result<std::vector<NewDisk>> read_new_disks(const ApiJson& body) {
 }
 
 ports::Task<core::Result<container::CephReport>> report_for_check(StorageModule& storage) {
+  ports::Timers& timers = storage.context().timers;
+  const core::Time deadline = timers.now() + kPeeringTime;
   auto report = co_await storage.report();
+  while (report && !all_groups_are_active(*report) && timers.now() < deadline) {
+    co_await timers.sleep_until(timers.now() + std::chrono::seconds(1));
+    report = co_await storage.report();
+  }
   if (report) co_return report;
   co_return core::fail(
       Errc::conflict,
