@@ -42,7 +42,14 @@ services:
     <<: *program
     command: [serve]
     user: "65534:65534"
-    secrets: [postgres-password, s3-secret-key, admin-token, tls-cert, tls-key, tls-ca]
+    secrets:
+      - postgres-password
+      - s3-secret-key
+      - admin-token
+      - tls-key
+      # Otherwise a copy of the directory with other file modes would restart the nodes.
+      - {source: tls-cert, mode: 0444}
+      - {source: tls-ca, mode: 0444}
     environment:
       <<: *stores
       CLOUDULER_NODE_ID: "{{.Task.Slot}}"

@@ -29,13 +29,15 @@ def containers(stack):
 
 
 def lose_the_directory(stack):
-    before = containers(stack)
+    def secrets():
+        return [(stack.directory / name).read_text() for name in ("postgres-password", "admin.token", "ca.pem", "cert.pem", "key.pem")]
+    before, running = secrets(), containers(stack)
     shutil.rmtree(stack.directory)
     assert "does not have its files" in stack.shell("! clouduler storage deploy-streams 2>&1")
     stack.shell(guide_block("/run/secrets"))
     stack.deploy()
     stack.shell("cd streams; clouduler stack deploy streams")
-    assert containers(stack) == before
+    assert (secrets(), containers(stack)) == (before, running)
 
 
 def stop_one_gateway(stack):
