@@ -100,7 +100,7 @@ services:
     user: "0:0"
     secrets: [postgres-password, s3-secret-key]
     environment: *stores
-    volumes: ["${STREAMS_BACKUP:-drive:${STREAMS_DRIVE}/${COMPOSE_PROJECT_NAME}/backup}:/backup:ro"]
+    volumes: ["${STREAMS_BACKUP:-drive:${STREAMS_DRIVE}/${COMPOSE_PROJECT_NAME}/restore/backup}:/backup:ro"]
     restart: "no"
     deploy: {replicas: 0}
 

@@ -41,17 +41,18 @@ core::Result<stream_stack::Options> streams_options(const Invocation& invocation
   return options;
 }
 
-stream_stack::Database database_in(const ApiJson& volumes, const std::string& drive,
-                                   const std::string& path) {
+void find_streams_database(const ApiJson& volumes, const std::string& path,
+                           stream_stack::Cluster& cluster) {
+  using stream_stack::Database;
   for (const ApiJson& volume : json_field::list(volumes, "volumes")) {
     const std::string phase = json_field::text(volume, "phase");
-    if (json_field::text(volume, "drive") != drive || json_field::text(volume, "path") != path) {
+    if (json_field::text(volume, "drive") != cluster.drive ||
+        json_field::text(volume, "path") != path || phase == "retired") {
       continue;
     }
-    if (phase == "retired") continue;
-    return phase == "missing" ? stream_stack::Database::missing : stream_stack::Database::present;
+    cluster.database = phase == "missing" ? Database::missing : Database::present;
+    cluster.database_volume = json_field::text(volume, "name");
   }
-  return stream_stack::Database::none;
 }
 
 ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClient& client,
@@ -79,7 +80,7 @@ ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClien
   if (!stack && stack.error().status != 404) co_return tl::unexpected(stack.error());
   if (stack) cluster.compose = json_field::text(*stack, "compose");
   CO_TRY(const ApiJson volumes, co_await client.get("/v1/volumes"));
-  cluster.database = database_in(volumes, cluster.drive, stream_stack::database_path(name));
+  find_streams_database(volumes, stream_stack::database_path(name), cluster);
   co_return cluster;
 }
 

@@ -64,9 +64,9 @@ std::string marker_in(std::string_view compose) {
 std::string restart_remedy(const Options& options, const Cluster& cluster) {
   return fmt::format(
       "Streams return only from `clouduler admin backup`. Run `clouduler stack rm {0} --wait` and "
-      "`clouduler volume rm drive:{1}/{2}{3}`, repeat this command with --replicas 0, and restore "
-      "the backup as {4} describes",
-      options.name, cluster.drive, database_path(options.name),
+      "`clouduler volume rm {1}{2}`, repeat this command with --replicas 0, and restore "
+      "the backup as {3} describes",
+      options.name, cluster.database_volume,
       cluster.database == Database::missing ? " --forget" : "", kGuide);
 }
 

@@ -47,6 +47,7 @@ struct Cluster {
   std::vector<Node> nodes;
   std::optional<std::string> compose = {};  // Of the deployed stack, if there is one.
   Database database = Database::none;
+  std::string database_volume = {};  // Its name in `volume ls`.
 };
 
 /// The state of the project directory.

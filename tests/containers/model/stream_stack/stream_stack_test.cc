@@ -18,6 +18,7 @@ class StreamStackTest : public testing::Test {
                 .has_admin_token = true};
     cluster_.compose = project_.compose;
     cluster_.database = Database::present;
+    cluster_.database_volume = "streams_database";
   }
 
   Plan plan() const { return plan_project(options_, cluster_, project_).value(); }
@@ -115,7 +116,7 @@ TEST_F(StreamStackTest, OtherStacksAndProjectsAreLeftAlone) {
 TEST_F(StreamStackTest, AMissingDatabaseIsNotReplaced) {
   deploy();
   cluster().database = Database::missing;
-  EXPECT_TRUE(is_refused("`clouduler volume rm drive:ceph/streams/database --forget`"));
+  EXPECT_TRUE(is_refused("`clouduler volume rm streams_database --forget`"));
 }
 
 TEST_F(StreamStackTest, ADatabaseIsNotPairedWithTheBucketOfOtherStorage) {

@@ -12,7 +12,7 @@ from docker_host import docker_network  # noqa: F401
 from conftest import BINARY, ROOT
 
 SECRETS = ("postgres-password", "admin.token", "s3-secret-key", "key.pem", "ca-key.pem", ".env")
-DATABASE = {"name": "drive:ceph/streams/database", "drive": "ceph", "path": "streams/database", "phase": "present"}
+DATABASE = {"name": "streams_database", "drive": "ceph", "path": "streams/database", "phase": "present"}
 
 
 class MockApi(http.server.BaseHTTPRequestHandler):
@@ -146,7 +146,7 @@ def test_after_a_restore_on_new_storage_the_command_names_the_steps(cluster):
     cluster.bucket |= {"access_key": "NEW", "secret_key": "new"}
     assert "a volume backup does not contain the bucket" in cluster.deploy(status=1)
     cluster.responses["/v1/volumes"] = {"volumes": [DATABASE | {"phase": "missing"}]}
-    assert "volume rm drive:ceph/streams/database --forget" in cluster.deploy(status=1)
+    assert "volume rm streams_database --forget" in cluster.deploy(status=1)
     assert cluster.files() == before
     cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": {"volumes": []}}
     assert "No stream node runs" in cluster.deploy("--replicas=0")

@@ -20,10 +20,6 @@ def guide_block(text):
     return block
 
 
-def reads_hello(stack):
-    return "hello" in stack.client("stream read orders").splitlines()
-
-
 def containers(stack):
     return {one["container"] for one in stack.lab.first.json("stack ps streams")["instances"]}
 
@@ -59,18 +55,16 @@ def lose_the_database(stack):
         clouduler stack deploy streams""")
 
 
-def test_the_stack_survives_the_loss_of_its_directory_a_gateway_and_its_database(tmp_path):
+def test_the_stack_survives_the_loss_of_its_directory_and_of_a_gateway(tmp_path):
     with storage_lab("debian-13", tmp_path) as lab:
         lab.follow(INIT_STORAGE)
         stack = StreamStack(lab)
         assert "hello" in run_in_one_shell(container_steps(GUIDE), stack.shell).splitlines()
         lose_the_directory(stack)
         stop_one_gateway(stack)
-        lose_the_database(stack)
-        assert reads_hello(stack)
 
 
-def test_streams_and_tokens_move_from_the_earlier_stack(tmp_path):
+def test_streams_and_tokens_move_from_the_earlier_stack_and_survive_the_loss_of_the_database(tmp_path):
     with storage_lab("debian-12", tmp_path) as lab:
         lab.follow(INIT_STORAGE)
         stack, earlier = StreamStack(lab), lab.nas / "earlier"
@@ -84,4 +78,9 @@ def test_streams_and_tokens_move_from_the_earlier_stack(tmp_path):
         stack.shell("cd earlier\n" + guide_block("STREAMS_HOST"))
         stack.restore()
         assert "hello" in stack.shell(". streams/client.env; clouduler stream read orders --token-file earlier/app.token").splitlines()
+        stack.shell("echo later | (. streams/client.env; clouduler stream append orders --token-file earlier/app.token)")
+        lose_the_database(stack)
+        assert stack.client("stream read orders").split() == ["hello", "later"]
         stack.client("fsck --online")
+        stack.restore()
+        assert stack.client("stream read orders").split() == ["hello"]

@@ -7,7 +7,7 @@ import shutil
 from program_images import POSTGRES_IMAGE
 from stream_verifier import Verifier
 
-DATABASE = "drive:ceph/streams/database"
+DATABASE = "streams_database"
 _runs = itertools.count(1)
 
 
@@ -46,7 +46,8 @@ class StreamStack:
             if volume["name"] == DATABASE:
                 host.sh(f"clouduler volume rm {DATABASE} {'--forget' if volume['phase'] == 'missing' else '--yes'}")
         self.deploy("--replicas 0")
-        self.shell("""cp -rT backup /mnt/clouduler/ceph/streams/backup
+        self.shell("""mkdir -p /mnt/clouduler/ceph/streams/restore
+            cp -r backup /mnt/clouduler/ceph/streams/restore/
             clouduler service run streams.admin -- admin restore --from /backup --node-id 1,2,3""")
         self.deploy("--replicas 3")
 
