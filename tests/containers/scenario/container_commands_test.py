@@ -54,7 +54,8 @@ def check_settings(commands, node):
     assert [changed[name] for name in ("node_timeout", "fence_timeout", "stop_grace")] == ["50s", "40s", "2s"]
     assert "fence_timeout" in commands.refusal(SENSELESS, "settings", "set", "failover.stop_grace=3s", "failover.fence_timeout=55s")
     assert "colour" in commands.refusal(SENSELESS, "settings", "set", "failover.colour=red")
-    assert commands.json("settings", "get") == changed | {"volumes": {"default_drive": ""}, "network": node.get("/v1/settings/network")}
+    assert commands.json("settings", "get") == changed | {"volumes": {"default_drive": ""}, "network": node.get("/v1/settings/network"),
+                                                          "volume_backups": node.get("/v1/settings/volume_backups")}
     assert any("node_timeout" in line and "50s" in line for line in commands.text("settings", "get").splitlines())
 
 

@@ -161,6 +161,6 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path):
     for route in "finalize-upgrade", "rotate-keys":
         api.check(f"POST /v1/cluster/{route}", {})
 
-    # These two routes connect to a host that the request names.
-    api.check_generated_requests(host.dir, excluded=r"^PUT /v1/(backup|registries/)", examples=15)
+    # These routes connect to a host, or write to a directory, that the request names.
+    api.check_generated_requests(host.dir, excluded=r"^PUT /v1/(backup|volume-backups/repository|registries/)", examples=15)
     assert node.daemon.poll() is None

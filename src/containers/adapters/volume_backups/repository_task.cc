@@ -38,15 +38,16 @@ std::string restic_text(const ResticJson& object, const char* name) {
 
 core::Result<std::string> read_repository_id(const Restic& restic, const BackupTask& task) {
   const ports::RepositoryAccess& access = task.access;
-  TRY(ResticOutput result, restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
-  if (result.status != 0 && task.step == BackupTask::Step::create) {
-    // restic refuses to initialize a repository that exists.
+  // restic refuses to initialize a repository that exists. It cannot be asked first, because some
+  // versions retry a missing bucket for minutes.
+  if (task.step == BackupTask::Step::create) {
     TRY(const ResticOutput created, restic.run({"init"}, kRepositoryOpenTimeout));
     if (created.status != 0 && created.errors.find("already") == std::string::npos) {
       return restic.failure("init", created);
     }
-    TRY(result, restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
   }
+  TRY(const ResticOutput result,
+      restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
   const std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
   if (result.status != 0 || id.empty()) {
     return core::fail(core::Errc::conflict, restic.failure("cat config", result).value().context,

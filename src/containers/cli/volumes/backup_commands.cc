@@ -122,13 +122,14 @@ AdminTask list_volume_backups(AdminCall& call) {
     if (has_name && json_field::text(snapshot, "volume") != call.arguments[0]) continue;
     selected.push_back(snapshot);
   }
-  const ApiJson response{{"snapshots", selected}};
+  const ApiJson response{{"snapshots", selected}, {"warnings", json_field::list(all, "warnings")}};
   for (ApiJson& snapshot : selected) {
     snapshot["id"] = json_field::text(snapshot, "id").substr(0, container::kShortSnapshotId);
     if (json_field::text(snapshot, "node").empty()) snapshot.erase("node");
   }
   co_return call.show(response,
-                      table_of(selected, {"id", "time", "volume", "node", "stack", "cluster"}));
+                      table_of(selected, {"id", "time", "volume", "node", "stack", "cluster"}) +
+                          warnings_text(all));
 }
 
 std::string restore_plan_text(const ApiJson& plan) {

@@ -444,9 +444,9 @@ Section volume_backup_section() {
      {.request = "{repository:str, password?:str, s3_credentials?:str, create?:bool}",
       .response = "VolumeBackupSettings"}},
     {kRead, "/v1/volume-backups/snapshots", kViewer, kNoBody, with<list_volume_snapshots>,
-     "Lists the snapshots in the repository, oldest first.",
+     "Lists the snapshots in the repository, oldest first. Warns if there is no repository.",
      {.response = "{snapshots:[{id:str, time:str|null, volume:str, node:str, stack:str, "
-                  "cluster:str}]}"}},
+                  "cluster:str}], warnings:[str]}"}},
     {kPost, "/v1/volume-backups/restore-plan", kOperator, kListenerLimit,
      with<plan_volume_restore_request>,
      "Chooses the snapshots for a restore of `volumes`, of a `stack`, or of `all` missing "

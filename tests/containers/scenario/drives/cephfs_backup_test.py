@@ -10,6 +10,7 @@ from ceph_lab import DATABASE, MOUNT, ceph_lab
 from conftest import wait_for
 from docker_host import run
 from drive_cluster import shell_service
+from released_binaries import may_build_a_release, releases
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 DATABASE_VOLUME = "drive:shared/db"
@@ -106,6 +107,31 @@ def test_a_daemon_that_dies_during_the_freeze_leaves_no_writer_frozen_or_replace
     numbers, seen = (list(map(int, writer.host.run("cat", f"{MOUNT}/pair/{name}").split())) for name in ("first/numbers", "second/seen"))
     assert numbers == list(range(len(numbers)))
     assert 0 < max(seen) <= sum(len(f"{number}\n") for number in numbers), "the volumes are from different moments"
+
+
+@may_build_a_release
+def test_the_guard_of_an_earlier_release_is_replaced_for_a_freeze_and_keeps_its_containers(lab):
+    node = lab.nodes["c"]
+    lab.deploy("upgraded", json.dumps({"services": {"app": shell_service("sleep 9999 & wait", "drive:shared/upgraded:/data", on="c")}}))
+    lab.wait_running("upgraded.app.1")
+
+    def guard():
+        """Its PID and its arguments."""
+        line, = (line for line in node.host.run("ps", "-eww", "-o", "pid,args").splitlines() if " guard --directory " in line)
+        return line.split()[0], line.split()[2:]
+
+    containers, earlier = set(node.containers()), releases.binary_of(releases.find_release("0.3.0"))
+    with node.absent("killed"):
+        pid, arguments = guard()
+        node.host.run("sh", "-c", f"kill -9 {pid}; sleep 0.5")
+        node.host.run(earlier, *arguments)
+        old, _ = guard()
+    node.wait_ready()
+    lab.wait_healthy()
+    assert guard()[0] == old
+    cli(lab, "volume", "backup", "--stack", "upgraded")
+    assert guard()[0] != old
+    assert set(node.containers()) == containers
 
 
 def test_a_quota_limits_one_volume_and_follows_its_data(lab):

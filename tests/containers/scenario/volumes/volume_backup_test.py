@@ -81,6 +81,8 @@ def test_the_git_backup_and_the_volume_backup_bring_a_cluster_back_on_another_ma
     assert "these volumes are not backed up: shop_data" in cluster.set_up("--create")
     assert "only a drive of the type cephfs" in cluster.cli("volume", "quota", "shop_data", "1GiB", status=1)
     cluster.cli("volume", "backup-method", "shop_data", "stop")
+    cluster.first.post("/v1/cluster/rotate-keys", {})
+    wait_for("the rotation to end", lambda: cluster.first.get("/v1/cluster")["key_rotation"] is None)
     assert "stopping shop.db.1" in cluster.cli("volume", "backup")
     assert re.search(r"shop_data +a +stop +ok +20", cluster.cli("volume", "backup-status"))
     metrics = requests.get(cluster.first.url + "/metrics", timeout=20).text
@@ -133,7 +135,7 @@ def test_a_command_runs_before_a_backup_to_s3_and_a_restore_keeps_the_old_data(c
 @pytest.mark.long
 def test_a_missing_or_wrong_repository_stops_no_service_and_is_not_created(cluster):
     cluster.deploy_shop()
-    cluster.set_up("--create")
+    id = json.loads(cluster.set_up("--create", "--json"))["repository_id"]
     cluster.cli("volume", "backup-method", "shop_data", "stop")
     container = cluster.container()
     cluster.repository.rename(cluster.folder / "unmounted")
@@ -152,7 +154,11 @@ def test_a_missing_or_wrong_repository_stops_no_service_and_is_not_created(clust
 
     shutil.rmtree(cluster.repository)
     (cluster.folder / "unmounted").rename(cluster.repository)
-    cluster.first.host.run("mount", "--bind", "/dev/null", shutil.which("restic"))  # Only on this host.
+    cluster.cli("settings", "set", "volume_backups.repository=")
+    cluster.set_up("--create")
+    assert json.loads(cluster.restic("cat", "config"))["id"] == id
+    for program in {os.path.realpath(found) for folder in os.get_exec_path() if (found := shutil.which("restic", path=folder))}:
+        cluster.first.host.run("mount", "--bind", "/dev/null", program)  # Only on this host.
     assert "apt install restic" in cluster.cli("volume", "backup", status=1)
 
 
@@ -179,3 +185,26 @@ def test_retention_outlasts_a_killed_restic_and_an_earlier_snapshot_can_be_resto
     cluster.cli("volume", "restore", "shop_copy", "--snapshot", older["id"][:8])
     assert (directory(cluster.first, "shop_copy") / "table").read_text() == "second"
     assert "volume shop_data has data" in cluster.cli("volume", "restore", "shop_data", status=1)
+
+
+@pytest.mark.long
+def test_a_bind_of_one_file_is_restored_as_a_file_and_not_from_a_directory(cluster):
+    (cluster.folder / "app.conf").write_text("seeded\n")
+    (cluster.folder / "compose.yaml").write_text(json.dumps(
+        {"services": {"db": idle_service("data:/data", "./app.conf:/app.conf")}, "volumes": {"data": {}}}))
+    cluster.cli("stack", "deploy", "shop", "-c", cluster.folder / "compose.yaml", "--detach")
+
+    def inside(script):
+        return cluster.first.host.docker("exec", cluster.container(), "sh", "-c", script)
+
+    inside("echo saved >/app.conf")
+    bind, = (one["name"] for one in cluster.first.get("/v1/volumes")["volumes"] if one["type"] == "bind")
+    cluster.set_up("--create")
+    for name in (bind, "shop_data"):
+        cluster.cli("volume", "backup-method", name, "stop")
+    other = re.search(r"shop_data is backed up as snapshot (\w+)", cluster.cli("volume", "backup"))[1]
+    inside("echo later >/app.conf")
+    assert "does not hold a volume that is one file" in cluster.cli("volume", "restore", bind, "--snapshot", other, "--yes", status=1)
+    assert inside("cat /app.conf") == "later"
+    cluster.cli("volume", "restore", "--stack", "shop", "--yes")
+    assert inside("cat /app.conf") == "saved"

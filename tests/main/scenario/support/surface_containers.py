@@ -117,6 +117,24 @@ def read_everything(probe):
         probe.command(f"{group} {name}", *arguments)
 
 
+def use_volume_backups(probe, node):
+    def finish(job):
+        wait_for("the job to end", lambda: probe.peek(f"/v1/volume-jobs/{job['id']}")["state"] == "done")
+
+    for method in ("POST", "PUT"):
+        probe.call(method, "/v1/settings/volume_backups", {"interval": "off"})
+    probe.call("PUT", "/v1/volume-backups/repository", {"repository": str(node.dir / "restic"), "password": "secret", "create": True})
+    probe.call("PUT", "/v1/volumes/{shop_data}/backup-method", {"method": "stop"})
+    probe.call("POST", "/v1/volumes/{shop_data}/resume-backups", {})
+    probe.call("PUT", "/v1/volumes/{shop_data}/quota", {"bytes": 1 << 30}, status=409)
+    finish(probe.call("POST", "/v1/volume-backups", {"volume": "shop_data"}))
+    group, = probe.call("POST", "/v1/volume-backups/restore-plan", {"volumes": ["shop_data"]})["groups"]
+    finish(probe.call("POST", "/v1/volume-backups/restore", group | {"replace": True}))
+    probe.read("/v1/settings/volume_backups /v1/volume-backups /v1/volume-backups/snapshots /v1/volume-quotas")
+    probe.command("volume backup-status")
+    probe.metrics()
+
+
 def use_volumes(probe, node):
     probe.call("POST", "/v1/services/{shop.web}/stop", {})
     probe.call("POST", "/v1/stacks/{shop}/stop", {})
@@ -130,6 +148,7 @@ def use_volumes(probe, node):
     probe.call("GET", "/v1/volume-jobs/{1}/archive?chunk=0", status=404)
     probe.call("PUT", "/v1/volume-jobs/{1}/archive?offset=0", status=404, headers={"X-Clouduler": "1"})
     probe.command("volume jobs")
+    use_volume_backups(probe, node)
     probe.call("POST", "/v1/volumes", {"volumes": [], "dry_run": True})
     probe.call("POST", "/v1/services/{shop.web}/start", {})
     probe.call("POST", "/v1/stacks/{shop}/start", {})

@@ -143,11 +143,15 @@ Result<ApiTask> begin_volume_backup(ApiCall& call) {
 }
 
 ApiTask list_volume_snapshots(ApiCall& call) {
+  if (const auto required = require_backup_repository(*call.service.view()); !required) {
+    co_return ApiJson{{"snapshots", ApiJson::array()},
+                      {"warnings", container::Words(1, required.error().context)}};
+  }
   CO_TRY(const std::vector<VolumeSnapshot> snapshots,
          co_await read_snapshots(call.options.modules.volume_backups->context()));
   ApiJson list = ApiJson::array();
   for (const VolumeSnapshot& snapshot : snapshots) list.push_back(snapshot_json(snapshot));
-  co_return ApiJson{{"snapshots", std::move(list)}};
+  co_return ApiJson{{"snapshots", std::move(list)}, {"warnings", ApiJson::array()}};
 }
 
 Result<ApiTask> plan_volume_restore_request(ApiCall& call) {
