@@ -1,6 +1,6 @@
 """Appends to the stack of `storage deploy-streams`, with the WAL in radosgw and in PostgreSQL on the drive.
 
-    ./dev bench stream-wal [ROUNDS]                # three rounds by default, about ten minutes; needs root
+    ./dev bench stream-wal [ROUNDS]                # three rounds by default, about 15 minutes; needs root
 
 The stores alternate in each round, and the table has medians. The exit status is 1 if an append failed.
 """

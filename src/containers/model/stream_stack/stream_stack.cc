@@ -199,7 +199,10 @@ core::Result<Plan> plan_project(const Options& options, const Cluster& cluster,
   }
   plan.variables["STREAMS_REPLICAS"] = replicas;
   plan.variables["STREAMS_DRIVE"] = cluster.drive;
-  if (!options.wal.empty()) plan.variables["STREAMS_WAL"] = options.wal == "s3" ? "" : kPostgresWal;
+  if (!options.wal.empty()) {
+    plan.variables["STREAMS_WAL"] = options.wal == "s3" ? "" : kPostgresWal;
+    plan.variables["STREAMS_WAL_FLUSH_MS"] = options.wal == "s3" ? "" : "0";
+  }
   plan.variables["STREAMS_POSTGRES_IMAGE"] =
       options.postgres_image.empty() ? stored(project, "STREAMS_POSTGRES_IMAGE", "postgres:17")
                                      : options.postgres_image;

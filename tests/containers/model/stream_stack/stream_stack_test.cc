@@ -73,6 +73,16 @@ TEST_F(StreamStackTest, ALaterRunRebuildsTheImageThatTheCommandBuilt) {
   EXPECT_TRUE(plan().builds_image);
 }
 
+TEST_F(StreamStackTest, TheWalAndItsIntervalChangeOnlyWithTheFlag) {
+  EXPECT_FALSE(plan().variables.contains("STREAMS_WAL"));
+  options().wal = "postgres";
+  EXPECT_TRUE(plan().variables.at("STREAMS_WAL").starts_with("postgres://"));
+  EXPECT_EQ(plan().variables.at("STREAMS_WAL_FLUSH_MS"), "0");
+  options().wal = "s3";
+  EXPECT_EQ(plan().variables.at("STREAMS_WAL"), "");
+  EXPECT_EQ(plan().variables.at("STREAMS_WAL_FLUSH_MS"), "");
+}
+
 TEST_F(StreamStackTest, EachStreamNodeNeedsAMachine) {
   cluster().nodes.pop_back();
   EXPECT_TRUE(is_refused("3 stream nodes need as many machines, but the cluster has 2"));
