@@ -95,7 +95,7 @@ def test_the_command_leaves_a_project_that_a_plain_deploy_repeats(cluster):
     assert cluster.deploys[1] == cluster.deploys[0]
 
 
-def test_the_built_image_runs_the_program_as_another_user_without_a_registry(cluster, docker_network):  # noqa: F811
+def test_the_built_image_runs_the_program_as_another_user_without_a_registry(cluster, docker_network):
     host = docker_network.host("a")
     cluster.env |= {"PATH": os.environ["PATH"], "DOCKER_HOST": f"unix://{host.socket}"}
     for is_first in (True, False):  # The mock then refuses to receive the image.

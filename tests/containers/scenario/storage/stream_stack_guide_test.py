@@ -55,8 +55,9 @@ def lose_the_database(stack):
         clouduler stack deploy streams""")
 
 
-def test_the_stack_survives_the_loss_of_its_directory_and_of_a_gateway(tmp_path):
-    with storage_lab("debian-13", tmp_path) as lab:
+@pytest.mark.parametrize("system", ["debian-13"])
+def test_the_stack_survives_the_loss_of_its_directory_and_of_a_gateway(system, tmp_path):
+    with storage_lab(system, tmp_path) as lab:
         lab.follow(INIT_STORAGE)
         stack = StreamStack(lab)
         assert "hello" in run_in_one_shell(container_steps(GUIDE), stack.shell).splitlines()
@@ -64,8 +65,9 @@ def test_the_stack_survives_the_loss_of_its_directory_and_of_a_gateway(tmp_path)
         stop_one_gateway(stack)
 
 
-def test_streams_and_tokens_move_from_the_earlier_stack_and_survive_the_loss_of_the_database(tmp_path):
-    with storage_lab("debian-12", tmp_path) as lab:
+@pytest.mark.parametrize("system", ["debian-12"])
+def test_streams_and_tokens_move_from_the_earlier_stack_and_survive_the_loss_of_the_database(system, tmp_path):
+    with storage_lab(system, tmp_path) as lab:
         lab.follow(INIT_STORAGE)
         stack, earlier = StreamStack(lab), lab.nas / "earlier"
         earlier.mkdir()
