@@ -21,6 +21,7 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
              DriveOptions options, const std::vector<DriveMount>& mounts);
   ~DriveFiles() override;
 
+  /// Adds a new drive. Earlier storage of that name is not taken for it.
   void add(const DriveMount& mount);
 
   /// Unmounts the managed drives cleanly, for a shutdown of the machine. Returns in bounded time.

@@ -37,7 +37,7 @@ DriveMonitor::DriveMonitor(const ports::asio::any_io_executor& executor, ports::
       config_(std::move(config)),
       history_(read_run_record<History>(run_file("probe")).value_or(History())),
       probed_(std::make_shared<ports::Signal>(executor)) {
-  if (history_.path != config_.path) history_ = {config_.path, config_.path, "", std::nullopt, {}};
+  if (history_.path != config_.path) forget_history();
   follow_mount();
 }
 

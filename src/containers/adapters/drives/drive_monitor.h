@@ -39,6 +39,9 @@ class DriveMonitor {
   DriveMonitor(const ports::asio::any_io_executor& executor, ports::Timers& timers,
                MountTable& mounts, const DriveOptions& options, DriveMount config);
 
+  /// Drops what earlier daemon processes have recorded about the storage's identity.
+  void forget_history() { history_ = {config_.path, config_.path, "", std::nullopt, {}}; }
+
   /// Starts a probe unless one is running, and removes a managed mount that is dead.
   void poll();
   ports::Task<void> wait_for_probe(core::Time deadline);

@@ -380,9 +380,11 @@ Words pending_ceph_work(const State& state, const CephReport* report) {
         count_lasting_hosts(row) < kCephCopies ? "it needs disks on three hosts" : "");
   } else if (row.stage == CephStage::has_file_system) {
     const Words nodes = members_without_drive(state);
-    work.push_back(nodes.empty() ? "waiting for Ceph to report three copies"
-                                 : fmt::format("waiting for node {} to mount the drive",
-                                               fmt::join(nodes, ", ")));
+    work.push_back(
+        nodes.empty()
+            ? "waiting for Ceph to report three copies"
+            : fmt::format("waiting for node {} to mount the drive; see `clouduler drive ls`",
+                          fmt::join(nodes, ", ")));
   }
   if (!row.restarts.empty()) {
     const CephRestart& next = row.restarts.front();

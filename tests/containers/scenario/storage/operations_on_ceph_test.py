@@ -106,7 +106,7 @@ def test_the_storage_is_set_up_restarted_and_changed_safely(system, tmp_path):
 def test_a_trial_can_be_deleted_and_the_last_copy_rebuilds_the_storage(system, tmp_path):
     with storage_lab(system, tmp_path) as lab:
         a, b, c = lab.hosts.values()
-        init = "clouduler storage init a=/dev/sdb b=/dev/sdb c=/dev/sdb --yes"
+        init = "clouduler storage init a=/dev/sdb b=/dev/sdb c=/dev/sdb --yes --timeout 3m"
         a.sh(f"{init}; clouduler storage forget --yes; clouduler settings set volumes.default_drive=", timeout=600)
         for host in a, b, c:
             host.sh(DELETE_ALL)
