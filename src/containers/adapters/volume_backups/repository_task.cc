@@ -48,7 +48,7 @@ core::Result<std::string> read_repository_id(const Restic& restic, const BackupT
   }
   TRY(const ResticOutput result,
       restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
-  const std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
+  std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
   if (result.status != 0 || id.empty()) {
     return core::fail(core::Errc::conflict, restic.failure("cat config", result).value().context,
                       access.id.empty()
@@ -99,7 +99,7 @@ core::Result<std::string> mount_snapshot_source(const std::string& path) {
     return disk_failure("cannot mount", kSnapshotRoot);
   }
   const bool is_directory = S_ISDIR(status.st_mode);
-  const std::string name = is_directory ? "data" : "file";
+  std::string name = is_directory ? "data" : "file";
   const bool is_made = is_directory ? ::mkdir(name.c_str(), S_IRWXU) == 0
                                     : static_cast<bool>(File::open(name, O_WRONLY | O_CREAT));
   if (!is_made || ::mount(path.c_str(), name.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0) {

@@ -104,8 +104,9 @@ AdminTask back_up_volumes(AdminCall& call) {
       done = co_await await_job_instances(call, *job);
     }
     if (done) continue;
-    status = complain(call.command,
-                      json_field::text(request, "volume") + ": " + done.error().context, kFailed);
+    status = complain(
+        call.command,
+        fmt::format("{}: {}", json_field::text(request, "volume"), done.error().context), kFailed);
   }
   CO_TRY(const ApiJson after, co_await call.client.get(target));
   if (call.arguments.empty()) text += warnings_text(after);

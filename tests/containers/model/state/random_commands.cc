@@ -35,6 +35,12 @@ class Proposer {
     if (state_.cluster.supports(container::feature::kVolumeBackups) && random_.chance(4)) {
       return random_backup_command(random_, state_);
     }
+    if (state_.cluster.supports(container::feature::kOwnStorage) && random_.chance(1)) {
+      container::SetCeph command;
+      command.row = state_.ceph;
+      command.row.fsid = std::to_string(below(2));
+      return command;
+    }
     if (has_operations() && random_.chance(20)) return operations_command();
     switch (random_.below(33)) {
       case 0:

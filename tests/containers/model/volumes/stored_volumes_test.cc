@@ -82,7 +82,7 @@ TEST(StoredVolumesTest, TheCommandsOfLevel9KeepTheirEncoding) {
       EndVolumeJob{Index{17}, true, "why", 18, 2, {"skipped"}},
       AttemptVolumeJob{Index{17}, 3},
       SettleVolume{kStoredKey, Index{19}, SettleVolume::Step::no_data, 20}};
-  ASSERT_EQ(commands.back().index() + 1, std::variant_size_v<Command>);
+  ASSERT_EQ(commands.back().index() + 1, Command(SetCeph()).index());  // The first of level 10.
   Words written;
   for (const Command& command : commands) {
     EXPECT_EQ(format_of(command), 9U);

@@ -86,7 +86,7 @@ def test_a_daemon_that_dies_during_the_freeze_leaves_no_writer_frozen_or_replace
     cli(lab, "settings", "set", "volume_backups.freeze_timeout=6s")
     start = lab.last_event_index()
     # Thousands of files make the flush long enough to hit.
-    writer.host.run("sh", "-c", f"mkdir {MOUNT}/pair/first/many && cd {MOUNT}/pair/first/many && seq 1500 | xargs touch", timeout=TIMEOUT_SEC)
+    writer.host.run("sh", "-c", f"cd {MOUNT}/pair/first && seq 1500 | xargs touch", timeout=TIMEOUT_SEC)
     job = lab.first.post("/v1/volume-backups", {"volume": "drive:shared/pair/first"})
     wait_for("the freeze", frozen)
     with writer.absent("killed"):

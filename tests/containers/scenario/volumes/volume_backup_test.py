@@ -35,7 +35,8 @@ class BackupCluster(ContainerCluster):
         return done.stdout
 
     def set_up(self, *flags, repository=None, **options):
-        return self.cli("volume", "backup-setup", repository or self.repository, "--password-file", self.folder / "password", *flags, **options)
+        password = self.folder / "password"
+        return self.cli("volume", "backup-setup", repository or self.repository, "--password-file", password, *flags, **options)
 
     def deploy_shop(self):
         """Returns the directory of the volume shop_data."""
@@ -167,7 +168,7 @@ def test_retention_outlasts_a_killed_restic_and_an_earlier_snapshot_can_be_resto
     data = cluster.deploy_shop()
     cluster.set_up("--create")
     cluster.cli("volume", "backup-method", "shop_data", "command", "--", "true")
-    cluster.cli("settings", "set", "volume_backups.keep_last=2", *(f"volume_backups.keep_{unit}=0" for unit in ("daily", "weekly", "monthly")))
+    cluster.cli("settings", "set", *(f"volume_backups.keep_{rule}" for rule in ("last=2", "daily=0", "weekly=0", "monthly=0")))
     assert "volume_backups.keep_last=2" in cluster.cli("settings", "get")
     with (data / "large").open("wb") as large:
         large.truncate(64 << 30)
