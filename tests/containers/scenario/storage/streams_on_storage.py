@@ -1,10 +1,12 @@
 """The stack of `clouduler storage deploy-streams` on a StorageLab, and `clouduler verify` against it."""
 import contextlib
+import functools
 import itertools
 import json
 import shutil
 
 from program_images import POSTGRES_IMAGE
+from storage_lab import TIMEOUT_SEC
 from stream_verifier import Verifier
 
 DATABASE = "streams_database"
@@ -77,9 +79,11 @@ class StreamStack:
 class Verification:
     def __init__(self, stack, run):
         addresses = stack.addresses()
+        # After a power-off of all hosts, Ceph, PostgreSQL and the stream nodes recover one after another.
+        verifier = functools.partial(Verifier, stack.folder, recovery_sec=TIMEOUT_SEC)
         self.verifiers = [
-            Verifier(stack.folder, f"HTTP-{run}", "--lives=1", "--endpoint", addresses["CLOUDULER_ENDPOINT"]),
-            Verifier(stack.folder, f"Kafka-{run}", "--kafka", "--kafka-tls", "--kafka-endpoint", addresses["CLOUDULER_KAFKA_ENDPOINT"])]
+            verifier(f"HTTP-{run}", "--lives=1", "--endpoint", addresses["CLOUDULER_ENDPOINT"]),
+            verifier(f"Kafka-{run}", "--kafka", "--kafka-tls", "--kafka-endpoint", addresses["CLOUDULER_KAFKA_ENDPOINT"])]
         self.reports = []
 
     def wait_for_writes(self):
