@@ -16,7 +16,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests"))
 
-import conftest  # type: ignore[import-not-found]
+import conftest  # type: ignore[import-not-found]  # noqa: F401 (adds the fixtures to the path)
 from ceph_cluster import CephCluster  # type: ignore[import-not-found]
 from database_on_storage import INSTANCE, recorded_commits  # type: ignore[import-not-found]
 from docker_host import GROUPS, Network, run  # type: ignore[import-not-found]
@@ -58,7 +58,7 @@ def pgbench(name: str, host: Any, folder: str) -> None:
     host.docker("run", "--detach", "--name=bench", "--network=host", f"--volume={folder}:/data", "--env=PGDATA=/data",
                 "--env=POSTGRES_HOST_AUTH_METHOD=trust", "--env=POSTGRES_PASSWORD_FILE=/etc/passwd", POSTGRES_IMAGE)
     server = ("-h", host.address, "-U", "postgres")
-    conftest.wait_for("PostgreSQL", lambda: time.sleep(1) or "ready to accept" in host.run("sh", "-c", "docker logs bench 2>&1"), 300)
+    run("sh", "-c", 'until "$@"; do sleep 1; done', "sh", PROGRAMS / "pg_isready", *server, timeout=300)
     run(PROGRAMS / "pgbench", *server, "--initialize", "--scale=8", "--quiet")
     cells = []
     for clients in CLIENTS:
