@@ -59,10 +59,10 @@ def pgbench(name: str, host: Any, folder: str) -> None:
                 "--env=POSTGRES_HOST_AUTH_METHOD=trust", "--env=POSTGRES_PASSWORD_FILE=/etc/passwd", POSTGRES_IMAGE)
     server = ("-h", host.address, "-U", "postgres")
     run("sh", "-c", 'until "$@"; do sleep 1; done', "sh", PROGRAMS / "pg_isready", *server, timeout=300)
-    run(PROGRAMS / "pgbench", *server, "--initialize", "--scale=8", "--quiet")
+    run(PROGRAMS / "pgbench", *server, "--initialize", "--scale=8", "--quiet", "postgres")
     cells = []
     for clients in CLIENTS:
-        outputs = (run(PROGRAMS / "pgbench", *server, f"--client={clients}", f"--time={PGBENCH_SEC}") for _ in range(3))
+        outputs = (run(PROGRAMS / "pgbench", *server, f"--client={clients}", f"--time={PGBENCH_SEC}", "postgres") for _ in range(3))
         cells.append(f"{statistics.median(float(re.findall(r'tps = ([0-9.]+)', text)[0]) for text in outputs):.0f}/s")
     print(f"| {name} | {' | '.join(cells)} |", flush=True)
     host.docker("rm", "--force", "bench")
