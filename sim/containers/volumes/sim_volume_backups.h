@@ -11,7 +11,7 @@
 
 namespace sim {
 
-/// What the machines share: the backup repository, and the snapshots and quotas of their drives.
+/// The backup repository and the drives' snapshots, which all machines share.
 struct SimBackupStorage {
   struct Saved {
     container::VolumeSnapshot description;

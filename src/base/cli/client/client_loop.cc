@@ -25,6 +25,7 @@ int run_client(const std::function<ports::Task<int>(asio::any_io_executor)>& bod
 }
 
 bool may_pass(const core::Error& error) {
+  if (error.cause == core::Cause::access_refused) return false;
   return error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
 }
 

@@ -99,6 +99,7 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
     }
     if (!*agrees) co_return core::fail(core::Errc::conflict, "cancelled; nothing was changed");
     request["dry_run"] = false;
+    request["plan"] = json_field::list(*planned, "plan");
     const auto applied = co_await call.client.post(target, request);
     if (!applied) co_return list_problems(applied.error());
   }

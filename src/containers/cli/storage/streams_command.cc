@@ -91,10 +91,7 @@ ports::Task<core::Result<ApiJson>> create_streams_bucket(AdminCall& call, std::s
   request["name"] = name;
   for (;;) {
     auto bucket = co_await call.client.post("/v1/storage/buckets", request);
-    if (bucket || !may_pass(bucket.error()) || bucket.error().status == 401 ||
-        bucket.error().status == 403) {
-      co_return bucket;
-    }
+    if (bucket || !may_pass(bucket.error())) co_return bucket;
     if (std::chrono::steady_clock::now() >= deadline) {
       co_return core::fail(bucket.error(),
                            fmt::format("--timeout expired before bucket {} was ready: {}; check "

@@ -279,6 +279,10 @@ core::Result<CephChange> plan_storage_remove(const CephRow& row, const CephRepor
         "cannot remove {}: two hosts must remain; add another with `clouduler storage add`", what));
   }
   TRY_VOID(check_removal(row, change.row, report, what));
+  if (const std::string why = why_monitor_stays(report, node); !keeps_host && !why.empty()) {
+    return refuse_change(fmt::format(
+        "cannot remove {} now: {}; first remove or repair the hosts that are down", what, why));
+  }
   if (!others_have_room(report, leaving_osds(change.row, report))) {
     return refuse_change(fmt::format(
         "cannot remove {}: the other disks would be more than {} % full; add a disk first", what,

@@ -184,6 +184,13 @@ std::string why_host_is_needed(const CephReport& report, const std::string& node
   return "";
 }
 
+std::string why_monitor_stays(const CephReport& report, const std::string& node) {
+  const std::string name = ceph_name(node);
+  const std::size_t others = count_others(report.monitors, name);
+  if (others == report.monitors.size() || 2 * count_others(report.quorum, name) > others) return "";
+  return "the other monitors would have no majority";
+}
+
 const char* name_of(CephCondition condition) {
   switch (condition) {
     case CephCondition::healthy: return "healthy";

@@ -30,6 +30,8 @@ std::string why_disks_are_needed(const CephReport& report, const OsdIds& osds);
 std::string why_daemon_is_needed(const CephReport& report, const std::string& node,
                                  CephDaemon daemon);
 std::string why_host_is_needed(const CephReport& report, const std::string& node);
+/// Why the node's monitor cannot leave the monitor map now. Empty: it can.
+std::string why_monitor_stays(const CephReport& report, const std::string& node);
 
 enum class CephCondition : std::uint8_t {
   healthy,      // The storage keeps working if any one host fails.

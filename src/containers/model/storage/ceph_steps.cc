@@ -7,6 +7,7 @@
 #include "containers/model/storage/ceph_changes.h"
 #include "containers/model/storage/ceph_health.h"
 #include "containers/model/storage/host_checks.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -17,15 +18,8 @@ using StepKind = CephStep::Kind;
 constexpr core::Time kCephWorkPause = std::chrono::seconds(3);
 constexpr core::Time kMountWaitPause = std::chrono::milliseconds(500);
 
-const NodeRow* node_named(const State& state, const std::string& name) {
-  for (const auto& [id, node] : state.nodes) {
-    if (node.name == name) return &node;
-  }
-  return nullptr;
-}
-
 bool is_node_reachable(const State& state, const std::string& name) {
-  const NodeRow* node = node_named(state, name);
+  const NodeRow* node = find_node(state, member_named(state, name));
   return node != nullptr && node->is_reachable;
 }
 
@@ -52,7 +46,7 @@ bool any_disk_is_being_added(const CephRow& row) {
 Words members_without_drive(const State& state) {
   Words names;
   for (const auto& [name, member] : state.ceph.members) {
-    const NodeRow* node = node_named(state, name);
+    const NodeRow* node = find_node(state, member_named(state, name));
     const bool has_drive = node != nullptr && node->facts.drives.contains(kCephDrive);
     if (member.phase != CephPhase::removing && !has_drive) names.push_back(name);
   }
@@ -72,14 +66,6 @@ std::string why_osd_stays(const CephRow& row, const CephReport& report, const Ce
   });
   if (must_drain(row, osd) && (osd.has_weight || has_data)) return "its data is being copied";
   return why_disks_are_needed(report, {osd.id});
-}
-
-std::string why_monitor_stays(const CephReport& report, const std::string& node) {
-  const std::string name = ceph_name(node);
-  if (std::ranges::count(report.monitors, name) == 0) return "";
-  const auto others = std::ranges::count_if(report.quorum, [&](auto& one) { return one != name; });
-  if (2 * static_cast<std::size_t>(others) > report.monitors.size() - 1) return "";
-  return "the other monitors would have no majority";
 }
 
 class CephPlanner {

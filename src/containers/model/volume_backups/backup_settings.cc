@@ -9,12 +9,14 @@
 
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/number.h"
+#include "containers/model/compose/syntax/env_file.h"
 #include "containers/model/state/names.h"
 
 namespace container {
 namespace {
 
 constexpr std::uint64_t kBackupMinuteMs = 60'000;
+// apply() enforces these limits, so changing one needs a new format level.
 constexpr std::uint64_t kMaxBackupIntervalMs = 366ULL * 24 * 60 * kBackupMinuteMs;
 constexpr std::uint32_t kMaxKeptSnapshots = 10'000;
 constexpr std::size_t kMaxRepositoryBytes = 1024;
@@ -153,25 +155,26 @@ core::Result<void> check_repository_location(const std::string& repository) {
 core::Result<Words> parse_s3_credentials(const std::string& text) {
   const std::set<std::string> allowed{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY",
                                       "AWS_DEFAULT_REGION", "AWS_SESSION_TOKEN"};
-  std::set<std::string> names;
+  bool has_reference = false;  // It would silently drop a part of a key.
+  const auto find = [&has_reference](const std::string&) -> const std::string* {
+    has_reference = true;
+    return nullptr;
+  };
+  Texts values;
+  // The reader's own error can quote a key.
+  bool is_valid = compose::read_env_file(text, {find, {}}, values) && !has_reference;
   Words variables;
-  for (std::size_t at = 0, number = 1; at < text.size(); ++number) {
-    const std::size_t end = std::min(text.find('\n', at), text.size());
-    std::string line = text.substr(at, end - at);
-    at = end + 1;
-    if (line.ends_with('\r')) line.pop_back();
-    if (line.empty() || line.starts_with('#')) continue;
-    const std::string name = line.substr(0, line.find('='));
-    if (!allowed.contains(name) || line.size() <= name.size() + 1 ||
-        line.find('\0') != std::string::npos || !names.insert(name).second) {
-      return core::fail(core::Errc::invalid,
-                        fmt::format("line {} of the S3 credentials must be NAME=VALUE, with each "
-                                    "of these names at most once: {}",
-                                    number, fmt::join(allowed, ", ")));
-    }
-    variables.push_back(std::move(line));
+  for (const auto& [name, value] : values) {
+    is_valid = is_valid && allowed.contains(name) && !value.empty();
+    variables.push_back(fmt::format("{}={}", name, value));
   }
-  if (names.contains("AWS_ACCESS_KEY_ID") && names.contains("AWS_SECRET_ACCESS_KEY")) {
+  if (!is_valid) {
+    return core::fail(core::Errc::invalid,
+                      fmt::format("each line of the S3 credentials must be NAME=VALUE, with single "
+                                  "quotes around a value that has a $, and one of these names: {}",
+                                  fmt::join(allowed, ", ")));
+  }
+  if (values.contains("AWS_ACCESS_KEY_ID") && values.contains("AWS_SECRET_ACCESS_KEY")) {
     return variables;
   }
   return core::fail(core::Errc::invalid,

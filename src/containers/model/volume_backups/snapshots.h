@@ -36,8 +36,8 @@ struct DriveSnapshot {
 
 inline constexpr const char* kDriveSnapshotPrefix = "clouduler-backup-";
 
-/// Whether the CephFS snapshot `name` is of no use once `ended` is: it is `ended` itself, an
-/// earlier one, or one that an earlier cluster left on the drive.
+/// Whether the CephFS snapshot `name` can be deleted after the job of `ended` has finished. That
+/// holds for `ended`, for older snapshots, and for those that an earlier cluster left on the drive.
 inline bool is_leftover_snapshot(const std::string& name, const DriveSnapshot& ended) {
   const std::string own = ended.name.substr(0, ended.name.rfind('-'));
   return name.starts_with(kDriveSnapshotPrefix) && (!name.starts_with(own) || name <= ended.name);

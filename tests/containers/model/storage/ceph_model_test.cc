@@ -141,6 +141,15 @@ TEST(CephChangesTest, AHostIsNotRemovedIfTheOthersWouldFillUp) {
               HasSubstr("more than 85 % full"));
 }
 
+TEST(CephChangesTest, AHostIsNotRemovedIfTheOtherMonitorsWouldHaveNoMajority) {
+  Cluster cluster(5);
+  cluster.report.quorum = {"a", "b", "c"};
+  const auto refused = plan_storage_remove(cluster.row, cluster.report, "c", "");
+  ASSERT_FALSE(refused);
+  EXPECT_THAT(refused.error().context, HasSubstr("no majority"));
+  EXPECT_TRUE(plan_storage_remove(cluster.row, cluster.report, "e", ""));
+}
+
 TEST(CephChangesTest, DisksThatAreAlreadyLeavingDoNotCountAsCopies) {
   Cluster cluster(5);
   const CephRow row = plan_storage_remove(cluster.row, cluster.report, "a", "osd.0").value().row;

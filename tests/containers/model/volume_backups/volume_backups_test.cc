@@ -291,11 +291,18 @@ TEST(VolumeBackupSettingsTest, NoErrorQuotesACredential) {
   for (const std::string& error :
        {refusal_of(check_repository_location("s3:https://key:hunter2@host/bucket")),
         refusal_of(parse_s3_credentials("AWS_ACCESS_KEY_ID=a\nLD_PRELOAD=hunter2")),
+        refusal_of(parse_s3_credentials("AWS_ACCESS_KEY_ID=a\nAWS_SECRET_ACCESS_KEY=b$hunter2")),
+        refusal_of(parse_s3_credentials("my hunter2")),
         refusal_of(parse_s3_credentials("AWS_SECRET_ACCESS_KEY=hunter2"))}) {
     EXPECT_THAT(error, testing::AllOf(HasSubstr("must"), testing::Not(HasSubstr("hunter2"))));
   }
   EXPECT_EQ(parse_s3_credentials("# keys\r\nAWS_ACCESS_KEY_ID=a\r\nAWS_SECRET_ACCESS_KEY=b=\n"),
             (Words{"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b="}));
+}
+
+TEST(VolumeBackupSettingsTest, CredentialsCanBeAShellScript) {
+  EXPECT_EQ(parse_s3_credentials("export AWS_ACCESS_KEY_ID=\"a\"\nAWS_SECRET_ACCESS_KEY='b$c' \n"),
+            (Words{"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b$c"}));
 }
 
 TEST(VolumeBackupLevelTest, NothingAppliesBelowTheFormatLevel) {

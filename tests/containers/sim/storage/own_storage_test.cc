@@ -226,6 +226,19 @@ TEST_F(OwnStorageTest, ARemovedMachineThatReturnsStopsItsDaemonsAndKeepsItsDevic
   EXPECT_THAT(status(), HasSubstr(R"("state":"healthy")"));
 }
 
+TEST_F(OwnStorageTest, OnlyTheConfirmedPlanIsApplied) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  auto request = nlohmann::json::parse(R"({"node": "n2", "device": "/dev/sdc", "dry_run": true})");
+  request["plan"] = nlohmann::json::parse(change("replace", request.dump()).substr(4)).at("plan");
+  request["dry_run"] = false;
+  const container::CephRow row = view()->ceph;
+  machine(2).devices["/dev/sdc"].bytes *= 2;  // Another disk has the name now.
+  EXPECT_THAT(change("replace", request.dump()), HasSubstr("the plan has changed"));
+  EXPECT_EQ(view()->ceph, row);
+  machine(2).devices["/dev/sdc"].bytes /= 2;
+  EXPECT_THAT(change("replace", request.dump()), StartsWith("200"));
+}
+
 TEST_F(OwnStorageTest, AWorkingDiskIsReplacedWithThreeCopiesThroughout) {
   ASSERT_NO_FATAL_FAILURE(init());
   ASSERT_THAT(change("replace", R"({"node": "n2", "device": "/dev/sdc"})"), StartsWith("200"));

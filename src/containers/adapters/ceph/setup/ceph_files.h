@@ -10,7 +10,6 @@
 
 namespace adapters {
 
-inline constexpr const char* kCephConfigFolder = "/etc/ceph";
 inline constexpr const char* kCephConfigFile = "/etc/ceph/ceph.conf";
 inline constexpr const char* kCephAdminKeyring = "/etc/ceph/ceph.client.admin.keyring";
 inline constexpr const char* kCephDriveKeyring = "/etc/ceph/ceph.client.clouduler.keyring";

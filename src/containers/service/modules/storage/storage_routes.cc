@@ -162,6 +162,11 @@ ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
   const container::StatePtr view = call.service.view();
   CO_TRY_VOID(view->cluster.require(container::feature::kOwnStorage));
   if (kind != StorageChange::init && !view->ceph.exists()) co_return no_storage();
+  const ApiJson confirmed = call.body.value("plan", ApiJson());
+  if (!confirmed.is_null() && !is_text_list(confirmed)) {
+    co_return core::fail(Errc::invalid, "'plan' must be the list that a dry run has returned");
+  }
+  call.body.erase("plan");
   ChangeResult change = plan_forgetting(view->ceph);
   if (kind == StorageChange::forget) {
     CO_TRY_VOID(check_names(call.body, {}));
@@ -170,6 +175,10 @@ ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
   }
   if (!change) co_return tl::unexpected(change.error());
   if (!is_dry && !change->plan.empty()) {
+    if (!confirmed.is_null() && confirmed != change->plan) {
+      co_return core::fail(Errc::conflict, "the plan has changed since it was confirmed",
+                           "nothing was changed; repeat the command to see the new plan");
+    }
     const container::SetCeph command{change->row, change->event, call.timers.wall_now()};
     CO_TRY_VOID(co_await call.propose(command, "the storage"));
   }

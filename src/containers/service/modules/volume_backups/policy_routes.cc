@@ -200,9 +200,15 @@ ApiTask set_backup_repository(ApiCall& call) {
   std::string name = container::kBackupPasswordSecret;
   CO_TRY_VOID(co_await store_backup_secret(call, name, access.password));
   name = container::kBackupS3Secret;
-  if (!credentials.empty()) CO_TRY_VOID(co_await store_backup_secret(call, name, credentials));
+  Result<void> stored;
+  if (!credentials.empty()) stored = co_await store_backup_secret(call, name, credentials);
   container::Texts changes{{"repository", access.location}, {"repository_id", access.id}};
-  CO_TRY_VOID(co_await change_backup_settings(call, std::move(changes)));
+  if (stored) stored = co_await change_backup_settings(call, std::move(changes));
+  if (!stored) {
+    co_return core::fail(stored.error(), stored.error().context +
+                                             "; the password is stored already, and backups may "
+                                             "fail until you repeat the command");
+  }
   const container::Words warnings = co_await repository_warnings(context);
   ApiJson response = backup_settings_json(*context.view());
   response["warnings"] = warnings;
@@ -264,7 +270,12 @@ ApiTask set_volume_quota(ApiCall& call) {
   if (!used && !bytes.is_null() && !quota_keeper_of(*view, command.volume).empty()) {
     co_return tl::unexpected(used.error());
   }
-  CO_TRY_VOID(co_await propose_volume_policy(call, command));
+  const auto stored = co_await propose_volume_policy(call, command);
+  if (!stored) {  // No node corrects the quota of a volume whose policy has none.
+    const std::uint64_t previous = policy_of(*view, command.volume).quota_bytes.value_or(0);
+    (void)co_await send_quota_call(backup_context_of(call), command.volume, previous);
+    co_return stored;
+  }
   co_return volume_quota_json(command.volume, *command.quota_bytes, used);
 }
 
