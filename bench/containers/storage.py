@@ -4,7 +4,9 @@
 
 pgbench also runs on a local disk and on a CephFS that is set up without Clouduler. A lost commit fails the run.
 """
+import collections
 import contextlib
+import datetime
 import os
 import pathlib
 import re
@@ -19,37 +21,46 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests"))
 import conftest  # type: ignore[import-not-found]  # noqa: F401 (adds the fixtures to the path)
 from ceph_cluster import CephCluster  # type: ignore[import-not-found]
 from database_on_storage import INSTANCE, recorded_commits  # type: ignore[import-not-found]
-from docker_host import GROUPS, Network, run  # type: ignore[import-not-found]
+from docker_host import Network, run  # type: ignore[import-not-found]
 from postgres_server import PROGRAMS  # type: ignore[import-not-found]
 from program_images import POSTGRES_IMAGE, import_postgres  # type: ignore[import-not-found]
 from storage_lab import DATABASE, storage_lab  # type: ignore[import-not-found]
 
-IDLE_SEC = 60
+IDLE_SEC = 100  # Two of the daemon's reports.
 PGBENCH_SEC = 10
 CLIENTS = (1, 8)
+ENCRYPTION = "".join(f"ms_{kind}_mode = secure\n" for kind in ("client", "cluster", "service"))
+FAILOVER_EVENTS = "is new leader|osd.. failed|Replacing daemon|reconnect|is now active"
 
 
-def idle_cpu_percent(lab: Any, seconds: float) -> list[float]:
-    """Of one core, for all processes of each host."""
-    def used_us() -> list[int]:
-        tree = GROUPS / "unified" if (GROUPS / "unified").exists() else GROUPS
-        return [int((tree / "clouduler-test" / host.host.id / "cpu.stat").read_text().split()[1]) for host in lab.hosts.values()]
-    before = used_us()
+def cpu_ticks(host: Any) -> collections.Counter[str]:
+    """By program. The time of a process that has ended counts for its parent."""
+    ticks: collections.Counter[str] = collections.Counter()
+    for name, rest in re.findall(r"\((.*)\) (.*)", host.sh("cat /proc/[0-9]*/stat 2>/dev/null || true")):
+        ticks[name] += sum(map(int, rest.split()[11:15]))
+    return ticks
+
+
+def idle_cpu_percent(lab: Any, seconds: float) -> list[dict[str, float]]:
+    """Of one core, for each host and program."""
+    before = [cpu_ticks(host) for host in lab.hosts.values()]
     time.sleep(seconds)
-    return [(end - start) / seconds / 1e4 for start, end in zip(before, used_us(), strict=True)]
+    return [{name: ticks / os.sysconf("SC_CLK_TCK") / seconds * 100 for name, ticks in (cpu_ticks(host) - start).most_common()}
+            for host, start in zip(lab.hosts.values(), before, strict=True)]
 
 
 def measure_setup(lab: Any) -> None:
-    base = statistics.mean(idle_cpu_percent(lab, IDLE_SEC / 4))
+    base = statistics.mean(sum(cpu.values()) for cpu in idle_cpu_percent(lab, IDLE_SEC / 4))
     for host in lab.hosts.values():
         host.sh("fallocate -l 6G /srv/disk")  # The other Ceph has files too.
     start = time.time()
     lab.first.sh("clouduler storage init a=/srv/disk b=/srv/disk c=/srv/disk --yes")
     print(f"storage init: {time.time() - start:.0f} s", flush=True)
-    time.sleep(IDLE_SEC / 2)
+    time.sleep(IDLE_SEC / 4)
     for host, cpu in zip(lab.hosts.values(), idle_cpu_percent(lab, IDLE_SEC), strict=True):
         kib = sum(map(int, host.sh("ps -o rss= -p $(pgrep -d, ^ceph)").split()))
-        print(f"idle cost on {host.name}: {kib * 1024 / 1e6:.0f} MB resident, {cpu - base:.1f} % of a core", flush=True)
+        print(f"idle cost on {host.name}: {kib * 1024 / 1e6:.0f} MB resident, {sum(cpu.values()) - base:.1f} % of a core")
+        print(f"  {', '.join(f'{name} {percent:.1f}' for name, percent in cpu.items())}; less {base:.1f} before the setup", flush=True)
 
 
 def pgbench(name: str, host: Any, folder: str) -> None:
@@ -68,6 +79,13 @@ def pgbench(name: str, host: Any, folder: str) -> None:
     host.docker("rm", "--force", "bench")
 
 
+def print_ceph_events(host: Any, start: float) -> None:
+    """The steps of Ceph's failover, with the seconds since `start`."""
+    for stamp, event in re.findall(rf"^(\S+) .*\] (.*(?:{FAILOVER_EVENTS}).*)", host.sh("cat /var/log/ceph/ceph.log"), re.M):
+        if (seconds := datetime.datetime.fromisoformat(stamp).timestamp() - start) > 0:
+            print(f"  {seconds:.1f} s: {event:.100}", file=sys.stderr)
+
+
 def measure_failovers(lab: Any) -> None:
     lab.follow(DATABASE)
     print("\n| Active MDS lost | Stall on the other hosts | PostgreSQL commits | Healthy again after the boot |\n|---|--:|--:|--:|")
@@ -81,19 +99,21 @@ def measure_failovers(lab: Any) -> None:
             host.power_off()
             committed = workload.wait_commit(others, time.time()) - start
             stall = max(workload.longest_stall(other, start) for other in others)
+            print_ceph_events(others[0], start)
             start = time.time()
             host.power_on()
             lab.wait_settled()
             print(f"| {'yes' if loses_mds else 'no'} | {stall:.1f} s | {committed:.1f} s | {time.time() - start:.0f} s |", flush=True)
 
 
-def measure_ceph_by_hand(folder: pathlib.Path) -> None:
+def measure_ceph_by_hand(folder: pathlib.Path, name: str, options: str) -> None:
+    folder.mkdir()
     with contextlib.closing(Network()) as network:
         host = [network.host(name) for name in "abc"][0]
         import_postgres([host], folder)
-        ceph = CephCluster(network.hosts, folder / "ceph")
+        ceph = CephCluster(network.hosts, folder / "ceph", options)
         host.run("sh", "-c", f"mkdir /run/cephfs && ceph-fuse --conf {ceph.config} /run/cephfs >/dev/null 2>&1")
-        pgbench("CephFS by hand, without encryption", host, "/run/cephfs/bench")
+        pgbench(name, host, "/run/cephfs/bench")
 
 
 def main() -> None:
@@ -107,7 +127,8 @@ def main() -> None:
             pgbench("The drive", lab.first.host, "/mnt/clouduler/ceph/bench")
             measure_failovers(lab)
         print()
-        measure_ceph_by_hand(pathlib.Path(name))
+        measure_ceph_by_hand(pathlib.Path(name, "encrypted"), "CephFS by hand", ENCRYPTION)
+        measure_ceph_by_hand(pathlib.Path(name, "plain"), "CephFS by hand, without encryption", "")
 
 
 if __name__ == "__main__":

@@ -117,9 +117,9 @@ std::vector<std::string> fuse_command(const CephOptions& options, const CephMoun
   std::vector<std::string> words = ceph_arguments(options);
   words.insert(words.begin(), {find_ceph_program("ceph-fuse"), "-f"});
   if (!options.filesystem.empty()) words.push_back("--client_fs=" + options.filesystem);
-  words.insert(words.end(),
-               {"--client_reconnect_stale=false", "--client_mountpoint=" + options.directory,
-                "--admin_socket=" + record.status_file, record.mount.path});
+  words.insert(words.end(), {"--client_reconnect_stale=false", "--client_acl_type=posix_acl",
+                             "--client_mountpoint=" + options.directory,
+                             "--admin_socket=" + record.status_file, record.mount.path});
   return words;
 }
 

@@ -129,8 +129,10 @@ core::Result<ProbeResult> probe_drive(const std::string& root, const ProbeOption
   const int error = write_probe(path, options);
   ProbeResult result{.real_path = resolved_path(root),
                      .is_full = error == ENOSPC || error == EDQUOT};
+  // A full CephFS refuses new files with EACCES.
+  const bool may_be_full = result.is_full || error == EACCES;
+  if (error == 0 || may_be_full) add_free_space(root, result);
   if (error != 0 && !result.is_full) return probe_failure("cannot write to", path, error);
-  add_free_space(root, result);
 
   const AsioTimers clock;
   for (int i = 0; i < kMaxMarkerReads; ++i) {

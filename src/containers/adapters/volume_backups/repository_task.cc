@@ -26,6 +26,8 @@ using ResticJson = nlohmann::json;
 /// A client waits for these calls.
 constexpr core::Time kRepositoryOpenTimeout = std::chrono::seconds(20);
 constexpr core::Time kRepositoryListTimeout = std::chrono::seconds(30);
+/// A job repeats the check for each volume, and one slow check would fail the whole job.
+constexpr core::Time kRepositoryRecheckTimeout = std::chrono::minutes(2);
 constexpr std::size_t kMaxListedSnapshots = 20'000;  // Fits into a worker's response.
 constexpr int kIncompleteSnapshot = 3;               // An exit status of `restic backup`.
 /// Every snapshot has this path, by which restic finds the previous one. It is a private mount.
@@ -46,8 +48,12 @@ core::Result<std::string> read_repository_id(const Restic& restic, const BackupT
       return restic.failure("init", created);
     }
   }
+  const bool is_awaited = task.step == BackupTask::Step::open ||
+                          task.step == BackupTask::Step::create ||
+                          task.step == BackupTask::Step::list;
   TRY(const ResticOutput result,
-      restic.run({"cat", "config", "--no-lock"}, kRepositoryOpenTimeout));
+      restic.run({"cat", "config", "--no-lock"},
+                 is_awaited ? kRepositoryOpenTimeout : kRepositoryRecheckTimeout));
   std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
   if (result.status != 0 || id.empty()) {
     return core::fail(core::Errc::conflict, restic.failure("cat config", result).value().context,

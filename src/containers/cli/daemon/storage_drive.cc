@@ -15,7 +15,7 @@ constexpr const char* kStorageDriveRecord = "storage-drive";
 }  // namespace
 
 DriveConfig storage_drive_config() {
-  return {.path = fmt::format("/mnt/clouduler/{}", container::kCephDrive),
+  return {.path = container::kCephDrivePath,
           .is_replicated = true,
           .fence_command = {},
           .ceph = adapters::CephOptions{.config = adapters::kCephConfigFile,

@@ -87,8 +87,12 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
   for (const ApiJson& line : json_field::list(*planned, "plan")) {
     plan += "  " + printable_line(line.get<std::string>()) + "\n";
   }
-  const std::string text = plan.empty() ? "the cluster has recorded this change already\n"
-                                        : "Clouduler will:\n" + plan + warnings_text(*planned);
+  const std::string text =
+      plan.empty()
+          ? (change == "remove"
+                 ? "the removal is already under way\n"
+                 : "nothing was changed, because the storage already uses the named devices\n")
+          : "Clouduler will:\n" + plan + warnings_text(*planned);
   if (is_dry) co_return call.show(*planned, text);
   tell("{}", text);
   if (!plan.empty()) {

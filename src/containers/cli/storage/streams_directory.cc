@@ -93,7 +93,8 @@ core::Result<void> write_client_file(const std::string& directory,
   }
   return adapters::replace_file(
       directory, "client.env",
-      fmt::format("{}export CLOUDULER_TLS_CA='{}'\n", stream_endpoint_lines(plan), quoted));
+      fmt::format("{}export CLOUDULER_KAFKA_TLS=true\nexport CLOUDULER_TLS_CA='{}'\n",
+                  stream_endpoint_lines(plan), quoted));
 }
 
 }  // namespace

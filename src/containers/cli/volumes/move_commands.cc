@@ -61,6 +61,9 @@ CommandSpec volume_move_command() {
               "volume cancel` ends it. The old copy is kept until `clouduler volume rm`."};
 }
 
+/// --json lists all volumes.
+constexpr std::size_t kMaxJobTableVolumes = 3;
+
 std::string volume_job_table(const ApiJson& response) {
   ApiJson jobs = json_field::list(response, "jobs");
   for (ApiJson& job : jobs) {
@@ -69,26 +72,31 @@ std::string volume_job_table(const ApiJson& response) {
       names.push_back(json_field::text(volume, "name"));
       job["location"] = json_field::text(volume, "location");
     }
+    if (const std::size_t count = names.size(); count > kMaxJobTableVolumes + 1) {
+      names.erase(names.begin() + kMaxJobTableVolumes, names.end());
+      names.push_back(fmt::format("+{}", count - kMaxJobTableVolumes));
+    }
     job["volumes"] = names;
   }
   return table_of(jobs, {"id", "kind", "state", "volumes", "location", "changed_at", "error"});
 }
 
 CommandSpec volume_jobs_command() {
-  return {.path = "volume jobs",
-          .summary = "List the running and the recent moves, imports and exports",
-          .arguments = {},
-          .flags = api_flags(),
-          .examples =
-              "  # Find the ID of a running move\n"
-              "  clouduler volume jobs\n",
-          .run = shows(kContainerApi, {.target = "/v1/volume-jobs"}, volume_job_table)};
+  return {
+      .path = "volume jobs",
+      .summary = "List the running and the recent moves, imports, exports, backups and restores",
+      .arguments = {},
+      .flags = api_flags(),
+      .examples =
+          "  # Find the ID of a running move\n"
+          "  clouduler volume jobs\n",
+      .run = shows(kContainerApi, {.target = "/v1/volume-jobs"}, volume_job_table)};
 }
 
 CommandSpec volume_cancel_command() {
   return {
       .path = "volume cancel",
-      .summary = "Cancel a move, an import or an export",
+      .summary = "Cancel a move, an import, an export, a backup or a restore",
       .arguments = {"JOB"},
       .flags = api_flags(),
       .examples =

@@ -7,7 +7,8 @@
 
 #include "containers/model/spec/service_spec.h"
 
-// What a machine and Ceph report. These structs are sent between nodes, so only append fields.
+// The reports of a machine and of Ceph. These structs are sent between nodes, so only append
+// fields.
 
 namespace container {
 
@@ -15,6 +16,8 @@ inline constexpr std::uint16_t kCephMonitorPort = 3300;
 inline constexpr std::uint16_t kCephFirstDaemonPort = 6800;
 inline constexpr std::uint16_t kCephLastDaemonPort = 7300;
 inline constexpr std::uint16_t kCephGatewayPort = 7480;
+
+inline constexpr const char* kCephDrivePath = "/mnt/clouduler/ceph";
 
 /// Ceph's files on one machine.
 struct CephSetup {
@@ -48,7 +51,7 @@ struct SurveyRequest {
   Words peers = {};  // Addresses whose Ceph ports are to be tried.
 };
 
-/// What must be known about a machine before it gets Ceph or a disk.
+/// The inputs of the checks that a machine must pass before it gets Ceph or a disk.
 struct HostSurvey {
   CephSetup setup;
   std::uint32_t ceph_major = 0;  // 0: unknown.
@@ -95,6 +98,7 @@ struct CephReport {
   std::uint64_t copies_to_rebuild = 0;  // Missing or misplaced.
   Words unsafe_pools;                   // They keep too few copies, or accept writes with one.
   Words health;                         // Ceph's own warnings.
+  bool is_full = false;                 // A disk is so full that Ceph refuses writes.
   bool operator==(const CephReport&) const = default;
 };
 

@@ -91,6 +91,10 @@ void assess_condition(const CephRow& row, const CephReport& report, CephHealth& 
     return set(CephCondition::unavailable,
                "files cannot be opened, because no metadata server is active");
   }
+  if (report.is_full) {
+    return set(CephCondition::unavailable,
+               "a disk is full, so nothing can be written until you delete data or add disks");
+  }
   if (copies < kMinCephCopies) {
     return set(CephCondition::degraded,
                "some data has only one current copy, so another failure can lose it");

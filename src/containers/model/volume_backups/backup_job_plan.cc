@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/model/volume_backups/backup_settings.h"
 #include "containers/model/volume_jobs/job_plan.h"
 #include "containers/model/volume_jobs/job_rules.h"
 #include "containers/model/volumes/volume_table.h"
@@ -56,7 +57,9 @@ core::Result<BackupGroup> backup_group_of(const State& state, const std::string&
                     key.name));
   }
   return core::fail(
-      core::Errc::conflict, fmt::format("volume {} has no backup method", key.name),
+      core::Errc::conflict,
+      fmt::format("volume {} is not backed up, because its method is {}", key.name,
+                  name_of(backup_rule_of(state, key).method)),
       fmt::format("choose stop or command with `clouduler volume backup-method {}`", key.name));
 }
 

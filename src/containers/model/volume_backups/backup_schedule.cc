@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "containers/model/drives/mounts.h"
+#include "containers/model/storage/ceph_facts.h"
 #include "containers/model/volumes/volume_table.h"
 
 namespace container {
@@ -205,6 +206,13 @@ Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
        "the present data");
   warn(BackupHealth::unset, "these volumes are not backed up",
        "choose stop, command or none with `clouduler volume backup-method`");
+  const std::string& repository = state.volume_backups.settings.repository;
+  if (state.ceph.exists() && (repository + "/").starts_with(std::string(kCephDrivePath) + "/")) {
+    warnings.push_back(fmt::format(
+        "the backup repository {} is on the cluster's own storage, and would be lost with it; "
+        "choose one outside the cluster with `clouduler volume backup-setup`",
+        repository));
+  }
   if (const std::string& problem = state.volume_backups.retention_problem; !problem.empty()) {
     warnings.push_back("old volume backups could not be removed: " + problem);
   }

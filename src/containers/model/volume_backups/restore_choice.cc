@@ -35,6 +35,11 @@ core::Result<std::set<VolumeKey>> select_named_copies(const State& state,
     const auto copies = copies_of(state.volumes, name);
     const auto is_lost = [&state](const auto& copy) { return has_no_member(state, copy.first); };
     if (copies.empty()) {
+      if (has_no_member(state, {name, selection.node})) {
+        return core::fail(core::Errc::not_found,
+                          fmt::format("node '{:.250}' does not exist", selection.node),
+                          "see `clouduler node ls`; for a drive, name the volume drive:DRIVE/PATH");
+      }
       keys.insert({name, selection.node});
     } else if (const auto lost = std::ranges::find_if(copies, is_lost); lost != copies.end()) {
       keys.insert(lost->first);
@@ -170,6 +175,10 @@ core::Result<RestoreChoice> choose_restore(const State& state, const RestoreSele
     TRY(const VolumeSnapshot* snapshot, find_restored_snapshot(state, key, selection, snapshots));
     if (snapshot != nullptr) {
       items.push_back({key, *snapshot});
+      if (snapshot->volume != key.name && state.volumes.rows.contains(key)) {
+        choice.warnings.push_back(fmt::format("snapshot {:.8} is of volume {:.250}, not of {}",
+                                              snapshot->id, snapshot->volume, key.name));
+      }
       continue;
     }
     std::string problem =

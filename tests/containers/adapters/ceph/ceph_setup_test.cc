@@ -69,6 +69,14 @@ TEST(CephReportTest, APoolThatAcceptsWritesWithOneCopyIsReported) {
   EXPECT_THAT(parse_ceph_report(maps, "").value().unsafe_pools, ElementsAre("cephfs_metadata"));
 }
 
+TEST(CephReportTest, AFullDiskMakesTheStorageUnavailable) {
+  const Sample sample("16");
+  const std::string maps = replaced(sample.maps, "OSD_HOST_DOWN", "OSD_FULL");
+  const container::CephReport report = parse_ceph_report(maps, sample.statistics).value();
+  EXPECT_EQ(assess({}, &report).condition, container::CephCondition::unavailable);
+  EXPECT_THAT(assess({}, &report).summary, HasSubstr("a disk is full"));
+}
+
 TEST(CephReportTest, AMissingFieldIsAnErrorAndMissingStatisticsAreNot) {
   const Sample sample("16");
   EXPECT_FALSE(parse_ceph_report(sample.maps, "").value().has_statistics);

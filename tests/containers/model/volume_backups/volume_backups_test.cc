@@ -111,7 +111,7 @@ class VolumeBackupsTest : public testing::Test {
 TEST_F(VolumeBackupsTest, AStacksVolumesOnCephShareOneSnapshotAndALocalOneNeedsAChoice) {
   EXPECT_THAT(backup_groups(state()),
               ElementsAre(BackupGroup{{BackupMethod::snapshot}, {db, files}}));
-  EXPECT_THAT(refusal_of(backup_group_of(state(), local.name, "")), HasSubstr("no backup method"));
+  EXPECT_THAT(refusal_of(backup_group_of(state(), local.name, "")), HasSubstr("method is unset"));
   EXPECT_THAT(volume_backup_warnings(state(), kSetUp),
               ElementsAre(HasSubstr("not backed up: shop_data")));
   choose({BackupMethod::none});
@@ -208,11 +208,26 @@ TEST_F(VolumeBackupsTest, TheLatestSnapshotIsOfACompleteSetAndOfThisCluster) {
   EXPECT_THAT(choose_restore(state(), {.stack = "shop"}, snapshots)->warnings,
               ElementsAre(HasSubstr("no snapshot of volume shop_data")));
   EXPECT_THAT(chosen_ids({.stack = "shop", .snapshot = "2"}, snapshots), ElementsAre("1", "2"));
+  EXPECT_THAT(
+      choose_restore(state(), {.volumes = {local.name}, .snapshot = "6"}, snapshots)->warnings,
+      ElementsAre(HasSubstr("not of " + local.name)));
   EXPECT_THAT(chosen_ids({.volumes = {"copy"}, .snapshot = "6"}, snapshots), ElementsAre("6"));
+  EXPECT_THAT(chosen_ids({.volumes = {"copy"}, .snapshot = "6", .node = "x"}, snapshots),
+              ElementsAre(HasSubstr("node 'x' does not exist")));
   EXPECT_THAT(chosen_ids({.volumes = {local.name}}, snapshots),
               ElementsAre(HasSubstr("no snapshot")));
   EXPECT_THAT(chosen_ids({.stack = "shop", .is_all = true}, snapshots),
               ElementsAre(HasSubstr("one way")));
+}
+
+TEST_F(VolumeBackupsTest, ARepositoryOnTheOwnStorageGetsAWarning) {
+  State own = state();
+  own.ceph.fsid = "fsid";
+  const auto warning = testing::Contains(HasSubstr("on the cluster's own storage"));
+  own.volume_backups.settings.repository = "/mnt/clouduler/ceph/repo";
+  EXPECT_THAT(volume_backup_warnings(own, kSetUp), warning);
+  own.volume_backups.settings.repository = "/mnt/clouduler/ceph2";
+  EXPECT_THAT(volume_backup_warnings(own, kSetUp), testing::Not(warning));
 }
 
 TEST_F(VolumeBackupsTest, TheCopiesOfLostNodesGoToDifferentMembers) {

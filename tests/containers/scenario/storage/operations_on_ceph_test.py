@@ -1,8 +1,11 @@
 """Mistakes, interruptions and the procedures of docs/how-to/containers-own-storage.md, on real Ceph."""
+import json
 import re
 import textwrap
+import time
 
 import pytest
+from drive_cluster import shell_service
 from storage_lab import SYSTEMS, storage_lab
 
 from conftest import ROOT, wait_for
@@ -63,6 +66,31 @@ def check_ceph_outlives_the_daemons(lab):
     lab.wait_settled()
 
 
+def check_acls_survive_a_move(host):
+    acl = "0x0200000001000600ffffffff02000600d204000004000000ffffffff10000600ffffffff20000000ffffffff"  # user:1234:rw-
+    host.apt_install("attr")
+    host.sh(f"""mkdir acl; touch acl/file; setfattr -n system.posix_acl_access -v {acl} acl/file
+        tar -C acl --acls -c . | clouduler volume import acl --node a
+        clouduler volume move acl --to drive:ceph/acl""")
+    assert acl in host.sh("getfattr -e hex -n system.posix_acl_access /mnt/clouduler/ceph/acl/file")
+
+
+def check_a_full_storage(lab):
+    a = lab.first
+    services = {"app": shell_service("sleep 9999", "drive:ceph/app:/data", on="a")}
+    a.sh('echo "$FILE" >app.yaml; clouduler stack deploy -c app.yaml app', FILE=json.dumps({"services": services}))
+    container = a.sh("docker ps --quiet")
+    a.sh("for kind in nearfull backfillfull full; do ceph osd set-$kind-ratio 0.01; done")
+    assert "a disk is full" in lab.wait_storage("unavailable")["summary"]
+    lab.wait("a full drive", lambda: {one["state"] for one in a.json("drive ls")["drives"][0]["nodes"]} == {"full"})
+    time.sleep(20)  # Longer than a node keeps its writers on a drive that returns errors.
+    a.sh("clouduler volume rm acl --yes; test ! -e /mnt/clouduler/ceph/acl")
+    a.sh("ceph osd set-full-ratio 0.95; ceph osd set-backfillfull-ratio 0.9; ceph osd set-nearfull-ratio 0.85")
+    lab.wait_settled()
+    assert a.sh("docker ps --quiet") == container
+    a.sh("clouduler stack rm app --wait")
+
+
 def check_restart_and_shutdown(lab):
     a, _, c = lab.hosts.values()
     daemons = "pgrep -x 'ceph-(mon|mgr|osd|mds)'"
@@ -98,6 +126,8 @@ def test_the_storage_is_set_up_restarted_and_changed_safely(system, tmp_path):
         init_through_a_power_cut(lab)
         check_encryption_and_copies(lab.first)
         check_ceph_outlives_the_daemons(lab)
+        check_acls_survive_a_move(lab.first)
+        check_a_full_storage(lab)
         check_restart_and_shutdown(lab)
         check_a_new_machine_replaces_a_working_one(lab)
 

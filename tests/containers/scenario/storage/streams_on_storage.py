@@ -102,7 +102,7 @@ class Verification:
         """Checks the journals against `stack`, into which a later backup was restored."""
         http, kafka = (verifier.journal.name for verifier in self.verifiers)
         stack.client(f"verify --check {http}")
-        stack.client(f"verify --kafka --kafka-tls --check {kafka}")
+        stack.client(f"verify --kafka --check {kafka}")
 
 
 def deploy_streams(lab):

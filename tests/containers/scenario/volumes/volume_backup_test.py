@@ -141,7 +141,7 @@ def test_a_missing_or_wrong_repository_stops_no_service_and_is_not_created(clust
     container = cluster.container()
     cluster.repository.rename(cluster.folder / "unmounted")
     assert "is mounted or reachable" in cluster.cli("volume", "backup", status=1)
-    assert "already has a repository at this location" in cluster.set_up("--create", status=1)
+    assert "to replace a repository that is lost" in cluster.set_up("--create", status=1)
     assert not cluster.repository.exists()
     cluster.restic("init")
     assert "but the cluster uses" in cluster.cli("volume", "backup", status=1)

@@ -61,6 +61,7 @@ void read_daemons(const CephJson& json, CephReport& report) {
       }
     }
   }
+  report.is_full = json.at("health").at("checks").contains("OSD_FULL");
   for (const CephJson& check : json.at("health").at("checks")) {
     report.health.push_back(check.at("summary").at("message"));
   }

@@ -73,7 +73,7 @@ Task<Result<std::string>> open_chosen_repository(const BackupContext& context,
   const auto id = co_await context.repository.open(access, may_create && !is_in_use);
   if (id || !is_in_use || !may_create) co_return id;
   co_return core::fail(Errc::conflict, id.error().problem(),
-                       "the cluster already has a repository at this location; if that is lost, "
+                       "check the password and the mount; to replace a repository that is lost, "
                        "first run `clouduler settings set volume_backups.repository=`");
 }
 
