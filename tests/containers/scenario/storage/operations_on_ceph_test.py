@@ -77,7 +77,8 @@ def check_acls_survive_a_move(host):
 
 def check_a_full_storage(lab):
     a = lab.first
-    services = {"app": shell_service("sleep 9999", "drive:ceph/app:/data", on="a")}
+    a.sh("dd if=/dev/zero of=/mnt/clouduler/ceph/data bs=1M count=16 conv=fsync")  # Ceph reports sizes in blocks of 4 MiB.
+    services = {"app": shell_service("sleep 9999 & wait", "drive:ceph/app:/data", on="a")}
     a.sh('echo "$FILE" >app.yaml; clouduler stack deploy -c app.yaml app', FILE=json.dumps({"services": services}))
     container = a.sh("docker ps --quiet")
     a.sh("for kind in nearfull backfillfull full; do ceph osd set-$kind-ratio 0.01; done")
