@@ -72,6 +72,7 @@ core::Result<container::CephReport> SimCeph::report() {
     if (is_current(osd)) group.complete.push_back(osd.id);
   }
   group.is_active = group.acting.size() >= container::kMinCephCopies && !group.complete.empty();
+  if (timers_.now() < manager_ready_at) return report;
   report.has_statistics = true;
   report.is_rebuilding = group.complete != group.acting;
   report.groups.push_back(std::move(group));

@@ -39,7 +39,8 @@ class SimCeph {
   std::map<std::string, SimCephMachine> machines;  // By node name.
   std::vector<container::CephRestart> restarts;
   std::uint64_t used_bytes = 0;  // Of each OSD with a copy.
-  std::string breach;            // Empty: no step has endangered data.
+  core::Time manager_ready_at{};
+  std::string breach;  // Empty: no step has endangered data.
 
  private:
   struct Osd {

@@ -191,6 +191,14 @@ TEST_F(OwnStorageTest, ARestartTakesOneKindAfterAnotherAndWaitsForTheCopies) {
   EXPECT_TRUE(std::ranges::is_sorted(ceph_.restarts, {}, &container::CephRestart::daemon));
 }
 
+TEST_F(OwnStorageTest, ASafetyCheckWaitsForTheFailoverOfTheManager) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  ceph_.manager_ready_at = timers_.now() + seconds(60);
+  EXPECT_THAT(change("restart", "{}"), HasSubstr("no Ceph manager responds"));
+  ceph_.manager_ready_at = timers_.now() + seconds(10);
+  EXPECT_THAT(change("restart", "{}"), StartsWith("200"));
+}
+
 TEST_F(OwnStorageTest, NothingElseCanBeTakenAwayWhileAHostIsDown) {
   ASSERT_NO_FATAL_FAILURE(init());
   power_off(3);

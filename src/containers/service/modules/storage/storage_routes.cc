@@ -19,7 +19,8 @@ using core::Errc;
 using ChangeResult = core::Result<CephChange>;
 
 constexpr std::size_t kMaxDevicePathBytes = 512;
-/// After a disk has come or gone, placement groups are inactive for a few seconds.
+/// After a disk or a host has come or gone, placement groups are inactive for a few seconds, and
+/// another manager may have to take over.
 constexpr core::Time kPeeringTime = std::chrono::seconds(15);
 
 tl::unexpected<core::Error> no_storage() {
@@ -70,7 +71,8 @@ ports::Task<core::Result<container::CephReport>> report_for_check(StorageModule&
   ports::Timers& timers = storage.context().timers;
   const core::Time deadline = timers.now() + kPeeringTime;
   auto report = co_await storage.report();
-  while (report && !all_groups_are_active(*report) && timers.now() < deadline) {
+  while (report && !(report->has_statistics && all_groups_are_active(*report)) &&
+         timers.now() < deadline) {
     co_await timers.sleep_until(timers.now() + std::chrono::seconds(1));
     report = co_await storage.report();
   }
