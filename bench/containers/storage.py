@@ -29,7 +29,6 @@ from storage_lab import DATABASE, storage_lab  # type: ignore[import-not-found]
 IDLE_SEC = 100  # Two of the daemon's reports.
 PGBENCH_SEC = 10
 CLIENTS = (1, 8)
-ENCRYPTION = "".join(f"ms_{kind}_mode = secure\n" for kind in ("client", "cluster", "service"))
 FAILOVER_EVENTS = "is new leader|osd.. failed|Replacing daemon|reconnect|is now active"
 
 
@@ -106,14 +105,13 @@ def measure_failovers(lab: Any) -> None:
             print(f"| {'yes' if loses_mds else 'no'} | {stall:.1f} s | {committed:.1f} s | {time.time() - start:.0f} s |", flush=True)
 
 
-def measure_ceph_by_hand(folder: pathlib.Path, name: str, options: str) -> None:
-    folder.mkdir()
+def measure_ceph_by_hand(folder: pathlib.Path) -> None:
     with contextlib.closing(Network()) as network:
         host = [network.host(name) for name in "abc"][0]
         import_postgres([host], folder)
-        ceph = CephCluster(network.hosts, folder / "ceph", options)
+        ceph = CephCluster(network.hosts, folder / "ceph")
         host.run("sh", "-c", f"mkdir /run/cephfs && ceph-fuse --conf {ceph.config} /run/cephfs >/dev/null 2>&1")
-        pgbench(name, host, "/run/cephfs/bench")
+        pgbench("CephFS by hand, without encryption", host, "/run/cephfs/bench")
 
 
 def main() -> None:
@@ -127,8 +125,7 @@ def main() -> None:
             pgbench("The drive", lab.first.host, "/mnt/clouduler/ceph/bench")
             measure_failovers(lab)
         print()
-        measure_ceph_by_hand(pathlib.Path(name, "encrypted"), "CephFS by hand", ENCRYPTION)
-        measure_ceph_by_hand(pathlib.Path(name, "plain"), "CephFS by hand, without encryption", "")
+        measure_ceph_by_hand(pathlib.Path(name))
 
 
 if __name__ == "__main__":

@@ -69,11 +69,12 @@ def test_the_tutorial_survives_each_fault_and_a_restore_onto_new_hosts(system, t
         streams = deploy_streams(lab)
         with recorded_commits(lab) as workload, streams.verified() as verification:
             faults = Faults(lab, workload, verification)
+            # First, so that the later faults also test the new disk, and the rebuild's size does not depend on their duration.
+            faults.replace_disk(lab.hosts["b"])
             for host in lab.hosts.values():
                 faults.power_off(host)
             faults.partition(lab.node_of(INSTANCE))
             faults.power_off_all()
-            faults.replace_disk(lab.hosts["b"])
             backed_up = {commit.id for commit in workload.recorder.commits}
             lab.first.sh("clouduler volume backup; clouduler backup now; cp recovery-key /mnt/nas", timeout=900)
         streams.backup()

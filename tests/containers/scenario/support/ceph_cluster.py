@@ -59,13 +59,13 @@ ms_max_backoff = 2
 class CephCluster:
     """Keeps its configuration, keys and logs in `folder`, and its data on the hosts. Its daemons end with their host."""
 
-    def __init__(self, hosts, folder, options=""):
+    def __init__(self, hosts, folder):
         self.hosts, self.folder = hosts, folder
         self.config, self.user_keyring = folder / "ceph.conf", folder / "user.keyring"
         self._keyring, self._monmap = folder / "all.keyring", folder / "monmap"
         self._daemons = {}
         folder.mkdir()
-        self._write_config(options)
+        self._write_config()
         self._write_keys()
         for host in hosts:
             host.run(*self._command_line(host, "mon"), "--mkfs", "--monmap", self._monmap)
@@ -83,7 +83,7 @@ class CephCluster:
         self.set_eviction_time(TEN_YEARS_SEC)
         self.wait_healthy()
 
-    def _write_config(self, options):
+    def _write_config(self):
         fsid = uuid.uuid4()
         monitors = {host.name: f"[v2:{host.address}:3300]" for host in self.hosts}
         self.config.write_text(f"""\
@@ -100,7 +100,7 @@ crash_dir = {self.folder}/crash
 log_file = {self.folder}/$name.log
 mon_cluster_log_file = /dev/null
 osd_pool_default_size = {len(self.hosts)}
-{SMALL_CLUSTER}{SHORT_TIMEOUTS}{options}
+{SMALL_CLUSTER}{SHORT_TIMEOUTS}
 [client.admin]
 keyring = {self._keyring}
 """)
