@@ -26,7 +26,7 @@ from postgres_server import PROGRAMS  # type: ignore[import-not-found]
 from program_images import POSTGRES_IMAGE, import_postgres  # type: ignore[import-not-found]
 from storage_lab import DATABASE, storage_lab  # type: ignore[import-not-found]
 
-IDLE_SEC = 100  # Two of the daemon's reports.
+IDLE_SEC = 60
 PGBENCH_SEC = 10
 CLIENTS = (1, 8)
 FAILOVER_EVENTS = "is new leader|osd.. failed|Replacing daemon|reconnect|is now active"
@@ -55,7 +55,7 @@ def measure_setup(lab: Any) -> None:
     start = time.time()
     lab.first.sh("clouduler storage init a=/srv/disk b=/srv/disk c=/srv/disk --yes")
     print(f"storage init: {time.time() - start:.0f} s", flush=True)
-    time.sleep(IDLE_SEC / 4)
+    time.sleep(IDLE_SEC / 2)
     for host, cpu in zip(lab.hosts.values(), idle_cpu_percent(lab, IDLE_SEC), strict=True):
         kib = sum(map(int, host.sh("ps -o rss= -p $(pgrep -d, ^ceph)").split()))
         print(f"idle cost on {host.name}: {kib * 1024 / 1e6:.0f} MB resident, {sum(cpu.values()) - base:.1f} % of a core")

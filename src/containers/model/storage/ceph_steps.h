@@ -16,9 +16,8 @@ struct CephPlan {
   std::vector<CephStep> steps = {};
   bool needs_report = false;  // Plan again with Ceph's report.
   std::string problem = {};   // Why this node cannot do its part.
-  /// When to plan again if the row does not change. A report costs half a second of CPU time, and a
-  /// warning is due within a minute.
-  core::Time pause = std::chrono::seconds(50);
+  /// When to plan again if the row does not change.
+  core::Time pause = std::chrono::seconds(30);
 };
 
 /// Ceph's report, or why there is none.
