@@ -7,7 +7,6 @@
 #include "containers/adapters/ceph/setup/ceph_files.h"
 #include "containers/adapters/ceph/setup/ceph_report.h"
 #include "containers/adapters/ceph/setup/ceph_tools.h"
-#include "containers/model/storage/ceph_health.h"
 
 namespace adapters {
 namespace {
@@ -26,8 +25,10 @@ core::Result<std::string> read_ceph_maps() {
 core::Result<std::string> osd_name_of(const std::string& uuid) {
   TRY(const std::string maps, read_ceph_maps());
   TRY(const container::CephReport report, parse_ceph_report(maps, {}));
-  const container::CephOsd* osd = find_osd(report, uuid);
-  return osd == nullptr ? std::string() : fmt::format("osd.{}", osd->id);
+  for (const container::CephOsd& osd : report.osds) {
+    if (osd.uuid == uuid) return fmt::format("osd.{}", osd.id);
+  }
+  return std::string();
 }
 
 core::Result<container::BucketKeys> create_s3_user(const std::string& name) {
