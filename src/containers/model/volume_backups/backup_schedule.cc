@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/core/path.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/storage/ceph_facts.h"
 #include "containers/model/volumes/volume_table.h"
@@ -207,7 +208,7 @@ Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
   warn(BackupHealth::unset, "these volumes are not backed up",
        "choose stop, command or none with `clouduler volume backup-method`");
   const std::string& repository = state.volume_backups.settings.repository;
-  if (state.ceph.exists() && (repository + "/").starts_with(std::string(kCephDrivePath) + "/")) {
+  if (state.ceph.exists() && core::is_within(repository, kCephDrivePath)) {
     warnings.push_back(fmt::format(
         "the backup repository {} is on the cluster's own storage, and would be lost with it; "
         "choose one outside the cluster with `clouduler volume backup-setup`",

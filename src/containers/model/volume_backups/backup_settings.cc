@@ -161,19 +161,26 @@ core::Result<Words> parse_s3_credentials(const std::string& text) {
     return nullptr;
   };
   Texts values;
-  // The reader's own error can quote a key.
-  bool is_valid = compose::read_env_file(text, {find, {}}, values) && !has_reference;
+  for (std::size_t at = 0, number = 1; at < text.size(); ++number) {
+    const std::string line = text.substr(at, text.find('\n', at) - at);
+    at += line.size() + 1;
+    Texts found;
+    // The reader's own error can quote a key.
+    bool is_valid = compose::read_env_file(line, {find, {}}, found) && !has_reference;
+    for (const auto& [name, value] : found) {
+      const bool lost_dollar = line.find("$$") != line.npos && value.find("$$") == value.npos;
+      is_valid = is_valid && allowed.contains(name) && !value.empty() && !lost_dollar &&
+                 values.emplace(name, value).second;
+    }
+    if (is_valid) continue;
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("line {} of the S3 credentials must be NAME=VALUE, with single quotes around "
+                    "a value that has a $, and with each of these names at most once: {}",
+                    number, fmt::join(allowed, ", ")));
+  }
   Words variables;
-  for (const auto& [name, value] : values) {
-    is_valid = is_valid && allowed.contains(name) && !value.empty();
-    variables.push_back(fmt::format("{}={}", name, value));
-  }
-  if (!is_valid) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("each line of the S3 credentials must be NAME=VALUE, with single "
-                                  "quotes around a value that has a $, and one of these names: {}",
-                                  fmt::join(allowed, ", ")));
-  }
+  for (const auto& [name, value] : values) variables.push_back(fmt::format("{}={}", name, value));
   if (values.contains("AWS_ACCESS_KEY_ID") && values.contains("AWS_SECRET_ACCESS_KEY")) {
     return variables;
   }

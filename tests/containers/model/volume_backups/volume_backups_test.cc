@@ -315,6 +315,13 @@ TEST(VolumeBackupSettingsTest, NoErrorQuotesACredential) {
             (Words{"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b="}));
 }
 
+TEST(VolumeBackupSettingsTest, ARepeatedNameOrAChangedKeyIsRefusedWithItsLine) {
+  for (const std::string line : {"AWS_ACCESS_KEY_ID=b", "AWS_SECRET_ACCESS_KEY=b$$c"}) {
+    EXPECT_THAT(refusal_of(parse_s3_credentials("AWS_ACCESS_KEY_ID=a\n\n" + line)),
+                HasSubstr("line 3 of"));
+  }
+}
+
 TEST(VolumeBackupSettingsTest, CredentialsCanBeAShellScript) {
   EXPECT_EQ(parse_s3_credentials("export AWS_ACCESS_KEY_ID=\"a\"\nAWS_SECRET_ACCESS_KEY='b$c' \n"),
             (Words{"AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b$c"}));
