@@ -11,7 +11,11 @@ void draw_engine(core::Random& random, drivers::EngineOptions& engine) {
   const bool tiny = random.chance(60);
   engine.log_cache_bytes = tiny ? 2000 : 10u << 20;
   engine.block_cache_bytes = random.chance(60) ? 4000 : 10u << 20;
-  engine.readahead_blocks = random.below(3);
+  // One draw, so that the seeds of regression tests keep their scenarios.
+  const std::uint64_t variant = random.below(3);
+  if (variant == 0) engine.reads = drivers::ReadOptions::for_directory();
+  if (variant == 1) engine.reads = {.request_bytes = 2'000, .gap_bytes = 200, .max_requests = 2};
+  if (variant == 2) engine.cleanup_interval = seconds(1);
   engine.upload_bytes = 500u << random.below(8);
   engine.upload_interval = milliseconds(100 + random.below(1500));
   engine.object_bytes = random.chance(30) ? 3000 : 60'000;

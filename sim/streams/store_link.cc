@@ -42,6 +42,8 @@ ports::Task<core::Result<void>> StoreLink::come_back(Errc lost) {
 
 ports::Task<core::Result<void>> StoreLink::put_if_absent(std::string name,
                                                          std::vector<core::Bytes> parts) {
+  requests_.puts += 1;
+  requests_.put_bytes += core::total_size(parts);
   CO_TRY_VOID(co_await reach(name));
   const auto done = co_await store_.put_if_absent(std::move(name), std::move(parts));
   CO_TRY_VOID(co_await come_back(Errc::unknown));
@@ -51,6 +53,7 @@ ports::Task<core::Result<void>> StoreLink::put_if_absent(std::string name,
 ports::Task<core::Result<core::Bytes>> StoreLink::get_range(std::string name,
                                                             std::uint64_t position,
                                                             std::uint64_t length) {
+  requests_.gets += 1;
   CO_TRY_VOID(co_await reach(name));
   auto read = co_await store_.get_range(std::move(name), position, length);
   CO_TRY_VOID(co_await come_back(Errc::unavailable));
@@ -60,11 +63,13 @@ ports::Task<core::Result<core::Bytes>> StoreLink::get_range(std::string name,
 ports::Task<core::Result<ports::ObjectInfo>> StoreLink::head(std::string name) {
   CO_TRY_VOID(co_await reach(name));
   auto found = co_await store_.head(std::move(name));
+  requests_.gets += found ? 1 : 2;  // A second request checks that the bucket exists.
   CO_TRY_VOID(co_await come_back(Errc::unavailable));
   co_return counted(std::move(found));
 }
 
 ports::Task<core::Result<std::vector<ports::ObjectInfo>>> StoreLink::list(std::string prefix) {
+  requests_.lists += 1;
   CO_TRY_VOID(co_await reach(prefix));
   auto found = co_await store_.list(std::move(prefix));
   CO_TRY_VOID(co_await come_back(Errc::unavailable));
@@ -72,6 +77,17 @@ ports::Task<core::Result<std::vector<ports::ObjectInfo>>> StoreLink::list(std::s
 }
 
 ports::Task<core::Result<void>> StoreLink::remove(std::string name) {
+  requests_.deletes += 1;
+  return remove_one(std::move(name));
+}
+
+ports::Task<core::Result<void>> StoreLink::remove_all(std::vector<std::string> names) {
+  requests_.deletes += 1;
+  for (std::string& name : names) CO_TRY_VOID(co_await remove_one(std::move(name)));
+  co_return core::Result<void>();
+}
+
+ports::Task<core::Result<void>> StoreLink::remove_one(std::string name) {
   CO_TRY_VOID(co_await reach(name));
   const auto done = co_await store_.remove(std::move(name));
   CO_TRY_VOID(co_await come_back(Errc::unknown));

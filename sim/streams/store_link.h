@@ -17,6 +17,15 @@ struct LinkFaults {
   std::string out_of_reach{};  // Names with this in them are refused; empty: none.
 };
 
+/// The requests that the S3 adapter would send, without retries and multipart uploads.
+struct BucketRequests {
+  std::uint64_t puts = 0;
+  std::uint64_t gets = 0;  // With HEAD.
+  std::uint64_t lists = 0;
+  std::uint64_t deletes = 0;
+  std::uint64_t put_bytes = 0;
+};
+
 /// One node's way to a store that others reach by theirs.
 class StoreLink final : public ports::ObjectStore {
  public:
@@ -25,6 +34,7 @@ class StoreLink final : public ports::ObjectStore {
   LinkFaults& faults() { return faults_; }
   /// Requests that failed because of a fault of this link or of the store.
   std::uint64_t failures() const { return failures_; }
+  BucketRequests& requests() { return requests_; }
 
   ports::Task<core::Result<void>> put_if_absent(std::string name,
                                                 std::vector<core::Bytes> parts) override;
@@ -33,8 +43,10 @@ class StoreLink final : public ports::ObjectStore {
   ports::Task<core::Result<ports::ObjectInfo>> head(std::string name) override;
   ports::Task<core::Result<std::vector<ports::ObjectInfo>>> list(std::string prefix) override;
   ports::Task<core::Result<void>> remove(std::string name) override;
+  ports::Task<core::Result<void>> remove_all(std::vector<std::string> names) override;
 
  private:
+  ports::Task<core::Result<void>> remove_one(std::string name);
   ports::Task<core::Result<void>> reach(std::string name);
   /// `lost` is what a caller makes of an answer that did not come.
   ports::Task<core::Result<void>> come_back(core::Errc lost);
@@ -45,6 +57,7 @@ class StoreLink final : public ports::ObjectStore {
   ports::ObjectStore& store_;
   LinkFaults faults_;
   std::uint64_t failures_ = 0;
+  BucketRequests requests_;
 };
 
 }  // namespace sim

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "streams/adapters/chain/side_by_side.h"
+#include "base/ports/side_by_side.h"
 
 namespace adapters {
 namespace {
@@ -45,7 +45,7 @@ tl::unexpected<core::Error> unfit(std::string_view name, std::string_view what) 
 ports::Task<core::Result<std::size_t>> race(ports::ObjectStore& store, std::string name) {
   const auto one = [&store, name](std::size_t i) { return put_probe(store, name, kContents[i]); };
   const std::vector<Outcome> raced =
-      co_await side_by_side<Outcome>(kContents.size(), kContents.size(), one);
+      co_await ports::side_by_side<Outcome>(kContents.size(), kContents.size(), one);
   for (const Outcome& outcome : raced) {
     if (!is_clear(outcome)) co_return tl::unexpected<core::Error>(outcome.error());
   }

@@ -45,8 +45,8 @@ struct EngineContext {
         options(how),
         active(how.log_cache_bytes),
         blocks(
-            ports.executor, ports.store, [this](core::ObjectId id) { return data_object(id); },
-            how.block_cache_bytes, how.readahead_blocks),
+            ports.executor, ports.store, [this](core::ObjectId id) { return stored_object(id); },
+            how.block_cache_bytes, how.reads),
         expiry(how.least_slack_ms),
         clock(ports.timers.now(), ports.timers.wall_now(), told_ms()),
         clocks(who.node),
@@ -64,6 +64,12 @@ struct EngineContext {
     const stream::ObjectRow* row = view()->objects.find(id);
     if (row == nullptr) return std::nullopt;
     return stream::DataObject{cluster(), row->life, id};
+  }
+
+  std::optional<StoredObject> stored_object(core::ObjectId id) const {
+    const std::optional<stream::DataObject> name = data_object(id);
+    if (!name) return std::nullopt;
+    return StoredObject{*name, view()->objects.find(id)->bytes};
   }
 
   /// Call before acknowledging a command whose effect must survive the loss of the command log.

@@ -9,6 +9,7 @@
 #include "streams/engine/lifecycle/stream_creator.h"
 #include "streams/engine/lifecycle/stream_transfers.h"
 #include "streams/engine/lifecycle/wal_opener.h"
+#include "streams/engine/read/batch_search.h"
 #include "streams/engine/read/stream_reader.h"
 #include "streams/engine/upload/uploader.h"
 #include "streams/model/plan/adoption_plan.h"
@@ -183,6 +184,21 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read_with(
 ports::Task<core::Result<stream::StreamFacts>> Engine::facts_with(
     std::optional<Confirmation> confirmed, std::string name) {
   return parts_->reader.facts(std::move(confirmed), std::move(name));
+}
+
+std::optional<core::Offset> Engine::known_tail(const stream::View& view, core::StreamId id,
+                                               const stream::StreamRow& row) {
+  return parts_->reader.known_tail(view, id, row);
+}
+
+void Engine::follow(const stream::View& view, core::StreamId id,
+                    std::weak_ptr<TailListener> listener) {
+  parts_->reader.follow(view, id, std::move(listener));
+}
+
+std::uint64_t Engine::estimate_read(core::StreamId id, core::Offset from,
+                                    std::uint64_t max_bytes) const {
+  return drivers::estimate_read(context(), id, from, max_bytes);
 }
 
 StreamAdmin& Engine::admin() {

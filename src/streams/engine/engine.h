@@ -66,6 +66,16 @@ class Engine final : public StreamService, public LocalNode {
   ports::Task<core::Result<stream::StreamFacts>> facts_with(std::optional<Confirmation> confirmed,
                                                             std::string name);
 
+  // For requests that name thousands of streams. `view` must be the current one.
+
+  /// Returns the tail if this node serves the stream, and a read at the tail would neither wait nor
+  /// fail nor restart a TTL. The caller needs a Confirmation.
+  std::optional<core::Offset> known_tail(const stream::View& view, core::StreamId id,
+                                         const stream::StreamRow& row);
+  void follow(const stream::View& view, core::StreamId id, std::weak_ptr<TailListener> listener);
+  /// Returns about how many bytes a read from `from` would return.
+  std::uint64_t estimate_read(core::StreamId id, core::Offset from, std::uint64_t max_bytes) const;
+
   StreamAdmin& admin();
   StreamTransactions& transactions();
   const EngineStatus& status() const;

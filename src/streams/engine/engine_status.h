@@ -38,6 +38,7 @@ struct BlockReaderStats {
   std::uint64_t block_hits = 0;
   std::uint64_t block_misses = 0;
   std::uint64_t bytes_fetched = 0;
+  std::uint64_t requests = 0;  // For blocks or an index.
 };
 
 struct EngineGauges {

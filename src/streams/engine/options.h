@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include "base/core/time.h"
 #include "base/drivers/phases.h"
 #include "streams/engine/cleaner/cleaner_options.h"
+#include "streams/engine/storage/read_options.h"
 #include "streams/ports/wal_segments.h"
 
 namespace drivers {
@@ -16,13 +18,18 @@ inline constexpr std::size_t kStreamsPerCommand = 1'000;
 /// A search for those streams yields the logic thread after this many rows.
 inline constexpr std::size_t kRowsPerSlice = 4'096;
 
+/// Returns EngineOptions::cleanup_interval for a store that charges for requests.
+inline core::Time cleanup_interval_in_bucket(core::Time upload_interval) {
+  constexpr int kUploadsPerCleanup = 12;
+  return std::min<core::Time>(kUploadsPerCleanup * upload_interval, std::chrono::minutes(1));
+}
+
 struct EngineOptions {
   /// Bytes of batches kept in memory for tail readers and for the next upload.
   std::size_t log_cache_bytes = 256u << 20;
   /// Bytes of data blocks kept in memory for catch-up readers.
   std::size_t block_cache_bytes = 256u << 20;
-  /// Blocks fetched ahead of a sequential reader.
-  std::size_t readahead_blocks = 4;
+  ReadOptions reads{};
   /// An upload starts when so much waits for it, when the write-ahead log has grown by so many
   /// records, each of which a takeover reads (rule P19), or when the oldest has waited so long.
   std::size_t upload_bytes = 16u << 20;
@@ -45,6 +52,9 @@ struct EngineOptions {
   /// minute, and it saves the command log from hearing of each use. The same on all nodes.
   std::uint32_t least_slack_ms = 60'000;
   std::chrono::milliseconds sweep_interval{1'000};
+  /// While there is little to delete, WAL records and data objects are deleted only this often,
+  /// because each round costs several requests to the store. 0: at once.
+  core::Time cleanup_interval{0};
   /// How often the store is searched for objects that nothing refers to: a request may arrive there
   /// long after its sender gave it up.
   std::chrono::milliseconds orphan_interval{600'000};
@@ -61,7 +71,7 @@ struct EngineOptions {
   /// Outlives the engine. Null: all records are copied from the write-ahead log to data objects.
   ports::WalSegments* segments = nullptr;
   /// A segment becomes a data object only if its batches are at least this large on average.
-  std::size_t segment_batch_bytes = 32u << 10;
+  std::size_t segment_batch_bytes = 4u << 10;
   /// They must also fill this much of it, because the rest is wasted while the object exists.
   std::uint64_t segment_fill_percent = 75;
 };

@@ -99,7 +99,7 @@ ports::Task<core::Result<TrimStatus>> StreamAdmin::trim(std::string name, core::
     if (start > stream_facts(context_, *found).tail) co_return TrimStatus::beyond_tail;
     if (start > found->row->end) {
       // Only uploaded records can be trimmed.
-      CO_TRY_VOID(co_await uploader_.upload_now());
+      CO_TRY_VOID(co_await uploader_.join_upload());
       const ActiveStream* stream = context_.active.find(found->id);
       // Corrupt WAL records are never uploaded.
       if (stream != nullptr && stream->is_set_aside) {

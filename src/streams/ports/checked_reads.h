@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "base/core/bytes.h"
 #include "base/core/result.h"
@@ -9,18 +10,22 @@
 
 namespace ports {
 
-/// What an object store may offer besides: who has to check what was read gets its checksum along,
-/// made by the thread that read it and not by the caller's, which others wait for.
+/// An optional interface of an object store, for which a gap between two ranges costs nothing. The
+/// reading thread also computes the checksums, which keeps that work off the logic thread.
 class CheckedReads {
  public:
   struct Range {
-    core::Bytes bytes;
-    std::uint32_t crc32c = 0;
+    std::uint64_t position = 0;
+    std::uint64_t length = 0;
+  };
+  struct Content {
+    core::Bytes bytes;                  // All ranges, without gaps.
+    std::vector<std::uint32_t> crc32c;  // One for each complete range.
   };
 
-  /// As ObjectStore::get_range.
-  virtual Task<core::Result<Range>> get_checked(std::string name, std::uint64_t position,
-                                                std::uint64_t length) = 0;
+  /// Reads the ranges in the given order, and stops where the object ends. Errors are those of
+  /// ObjectStore::get_range.
+  virtual Task<core::Result<Content>> get_checked(std::string name, std::vector<Range> ranges) = 0;
 
  protected:
   ~CheckedReads() = default;

@@ -15,7 +15,8 @@ std::string generation_marker_name(core::ClusterIdentity cluster, std::uint64_t 
 Task<core::Result<void>> check_generation(ObjectStore& store, core::ClusterIdentity cluster,
                                           std::uint64_t generation) {
   const std::string name = generation_marker_name(cluster, generation + 1);
-  const auto marker = co_await store.head(name);
+  // S3 needs a second request to explain why a HEAD found nothing.
+  const auto marker = co_await store.get_range(name, 0, 1);
   if (!marker && marker.error().code == core::Errc::not_found) co_return core::Result<void>();
   if (!marker) co_return tl::unexpected(marker.error());
   co_return core::fail(

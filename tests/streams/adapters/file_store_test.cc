@@ -87,15 +87,15 @@ TEST_F(FileStoreTest, ALargeObjectIsWholeHoweverItsPartsLieToTheStepsOfItsWrite)
   EXPECT_TRUE(place_.run(store->get_range("a", 0, 2 * all.size()))->view() == all);
 }
 
-TEST_F(FileStoreTest, ARangeComesWithItsChecksum) {
+TEST_F(FileStoreTest, RangesComeWithTheirChecksums) {
   auto store = open();
   ASSERT_TRUE(put(*store, "a", "0123456789"));
-  const auto found = place_.run(store->get_checked("a", 1, 8));
+  const auto found = place_.run(store->get_checked("a", {{1, 2}, {3, 1}, {6, 2}, {8, 8}, {0, 1}}));
   ASSERT_TRUE(found);
-  EXPECT_EQ(found->bytes.view(), "12345678");
-  EXPECT_EQ(found->crc32c, core::crc32c("12345678"));
-  EXPECT_EQ(place_.run(store->get_checked("a", 8, 8))->bytes.view(), "89");
-  EXPECT_EQ(place_.run(store->get_checked("b", 0, 8)).error().code, Errc::not_found);
+  EXPECT_EQ(found->bytes.view(), "1236789");
+  EXPECT_EQ(found->crc32c,
+            (std::vector{core::crc32c("12"), core::crc32c("3"), core::crc32c("67")}));
+  EXPECT_EQ(place_.run(store->get_checked("b", {{0, 8}})).error().code, Errc::not_found);
 }
 
 TEST_F(FileStoreTest, TwoStoresShareADirectory) {

@@ -30,7 +30,8 @@ TEST(DescriptorsTest, TheWalStoreGetsMoreConnectionsOnlyIfManyAreSpare) {
   const DescriptorPlan low = plan_descriptors(1024, 0).value();
   const DescriptorPlan high = plan_descriptors(11'024, 0).value();
   EXPECT_GT(high.wal_store, low.wal_store);
-  EXPECT_EQ(high.streams + high.wal_store, low.streams + low.wal_store + 10'000);
+  EXPECT_EQ(high.streams + high.wal_store + high.object_store,
+            low.streams + low.wal_store + low.object_store + 10'000);
 }
 
 TEST(DescriptorsTest, ThereIsAMost) {

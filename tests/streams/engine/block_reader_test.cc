@@ -29,8 +29,8 @@ core::Bytes batch_at(core::Offset base) {
 
 class BlockReaderTest : public ::testing::Test {
  protected:
-  /// Stores an object with the records [0, 3) of one stream.
-  BlockReaderTest() { store_records(3); }
+  /// Stores an object with the records [0, 1000) of one stream, too large to come with its index.
+  BlockReaderTest() { store_records(1'000); }
 
   void store_records(core::Offset count) {
     stream::ObjectBuilder builder(kDataObject);
@@ -39,17 +39,24 @@ class BlockReaderTest : public ::testing::Test {
     EXPECT_TRUE(builder.add(kStream, core::Epoch{1}, batches, stream::ProducerTable()));
     stream::BuiltObject built = builder.finish();
     extent = built.extents.front().second;
+    size = built.size;
     EXPECT_TRUE(world.run(kNode, store.put_if_absent(name_of(kDataObject), built.parts)));
   }
 
   core::Result<std::vector<stream::BatchSlice>> read(core::Offset from, core::Offset until) {
-    return world.run(kNode, reader.read(kStream, extent, from, until, 1u << 20));
+    return world.run(kNode, reader.read({kStream, extent, from, until}, 1, 1u << 20));
   }
 
   sim::SimWorld world{1};
   sim::SimStore store{world};
-  BlockReader reader{world.executor(kNode), store, [](core::ObjectId) { return kDataObject; },
-                     1u << 20, 2};
+  BlockReader reader{world.executor(kNode),
+                     store,
+                     [this](core::ObjectId) {
+                       return StoredObject{kDataObject, size};
+                     },
+                     1u << 20,
+                     {}};
+  std::uint64_t size = 0;
   stream::Extent extent;
 };
 
@@ -67,15 +74,6 @@ TEST_F(BlockReaderTest, ASecondReaderFindsTheBlockInMemory) {
   ASSERT_TRUE(read(0, 3));
   EXPECT_EQ(store.counters().reads, reads);
   EXPECT_EQ(reader.stats().block_misses, 1u);
-}
-
-TEST_F(BlockReaderTest, BlocksAreFetchedAheadOfALargeReadAndNotOfASmallOne) {
-  store.erase(name_of(kDataObject));
-  store_records(60'000);
-  ASSERT_TRUE(world.run(kNode, reader.read(kStream, extent, 10, extent.end, 4096)));
-  EXPECT_EQ(reader.stats().block_misses, 1u);
-  ASSERT_TRUE(read(10, extent.end));
-  EXPECT_GE(reader.stats().block_misses, 3u);
 }
 
 TEST_F(BlockReaderTest, WhatNobodyReadsForAMinuteIsLetGo) {

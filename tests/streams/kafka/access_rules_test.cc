@@ -61,6 +61,19 @@ TEST_F(AccessRulesTest, ATopicThatIsDeniedLeavesTheOthersToBeAsked) {
   EXPECT_EQ(answer.topics.size(), 3U);
 }
 
+TEST_F(AccessRulesTest, AFetchWithADeniedTopicHasNoSession) {
+  rule::Check check = check_with({{Right::read, "a"}});
+  kafka::FetchRequest full{.topics = {{"a", {}, {{}}}, {"b", {}, {{}}}}, .session_epoch = 0};
+  kafka::FetchRequest incremental = full;
+  incremental.session_epoch = 1;
+  kafka::FetchAnswer denied;
+  EXPECT_TRUE(rule::Fetch::admit(check, full, denied));
+  EXPECT_EQ(full.session_epoch, kafka::FetchRequest::kNoSession);
+  denied = {};
+  EXPECT_FALSE(rule::Fetch::admit(check, incremental, denied));
+  EXPECT_EQ(denied.error, ErrorCode::fetch_session_id_not_found);
+}
+
 TEST_F(AccessRulesTest, WhereNothingIsLeftNobodyIsAsked) {
   rule::Check check = check_with({{Right::append, "a"}});
   EXPECT_FALSE(check.has_denied);

@@ -11,12 +11,17 @@
 
 #include "base/core/check.h"
 #include "base/core/encoding/ascii.h"
+#include "base/core/encoding/number.h"
 
 namespace adapters {
 namespace {
 
 /// libcurl's default of a day would delay a renewed CA bundle. Loading a bundle takes about 20 ms.
 constexpr long kCaCacheSeconds = 60;
+/// A Content-Length is trusted up to this size before the bytes have arrived.
+constexpr std::uint64_t kMaxReservedBytes = 16u << 20;
+/// For large responses. libcurl's default of 16 KiB needs many more system calls.
+constexpr long kLargeReceiveBuffer = 256L << 10;
 
 template <class Unit>
 long curl_duration(core::Time time) {
@@ -86,6 +91,8 @@ class CurlTransfer {
     set(CURLOPT_CA_CACHE_TIMEOUT, kCaCacheSeconds);
     set(CURLOPT_TIMEOUT_MS, curl_duration<milliseconds>(request_.timeout));
     set(CURLOPT_CONNECTTIMEOUT_MS, curl_duration<milliseconds>(request_.connect_timeout));
+    if (request_.max_response_bytes > kLargeReceiveBuffer)
+      set(CURLOPT_BUFFERSIZE, kLargeReceiveBuffer);
     if (request_.stall_timeout > core::Time(0)) {
       set(CURLOPT_LOW_SPEED_LIMIT, 1L);
       set(CURLOPT_LOW_SPEED_TIME, curl_duration<std::chrono::seconds>(request_.stall_timeout));
@@ -179,6 +186,14 @@ class CurlTransfer {
     return line.size();
   }
 
+  void begin_body() {
+    if (request_.has_content && info(CURLINFO_RESPONSE_CODE) / 100 == 2)
+      *request_.has_content = true;
+    const auto length = core::parse_number<std::uint64_t>(response_.header("content-length"));
+    response_.body.reserve(
+        std::min({length.value_or(0), request_.max_response_bytes, kMaxReservedBytes}));
+  }
+
   /// A result of 0 aborts the request.
   std::size_t receive_body(std::string_view bytes) {
     if (request_.consume && info(CURLINFO_RESPONSE_CODE) == 200) {
@@ -187,6 +202,7 @@ class CurlTransfer {
       return consumed ? bytes.size() : 0;
     }
     if (response_.body.size() + bytes.size() > request_.max_response_bytes) return 0;
+    if (response_.body.empty()) begin_body();
     response_.body += bytes;
     return bytes.size();
   }

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "base/core/check.h"
+#include "base/ports/side_by_side.h"
 #include "streams/adapters/chain/chain_walk.h"
-#include "streams/adapters/chain/side_by_side.h"
 #include "streams/adapters/store_probe.h"
 #include "streams/adapters/wal_read_plan.h"
 #include "streams/ports/store_claim.h"
@@ -294,7 +294,8 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_record
   const auto one = [this, ended, wanted, chain](std::size_t i) {
     return read_object(ended, *chain, wanted[i]);
   };
-  const std::vector<Read> read = co_await side_by_side<Read>(wanted.size(), kReadsSideBySide, one);
+  const std::vector<Read> read =
+      co_await ports::side_by_side<Read>(wanted.size(), kReadsSideBySide, one);
   std::vector<ports::WalRecord> records;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     if (!read[i] && read[i].error().code == Errc::not_found) {
@@ -316,7 +317,7 @@ ports::Task<core::Result<std::vector<core::Bytes>>> ChainStore::read(
     return store_.get_range(chain_name(owner_of(life), runs[i].file), runs[i].position,
                             runs[i].length);
   };
-  std::vector<Read> read = co_await side_by_side<Read>(runs.size(), kReadsSideBySide, one);
+  std::vector<Read> read = co_await ports::side_by_side<Read>(runs.size(), kReadsSideBySide, one);
   std::vector<core::Bytes> found;
   for (std::size_t r = 0; r < runs.size(); ++r) {
     const WalReadRun& run = runs[r];

@@ -6,7 +6,7 @@
 #include <limits>
 #include <utility>
 
-#include "streams/adapters/chain/side_by_side.h"
+#include "base/ports/side_by_side.h"
 
 namespace adapters {
 
@@ -138,7 +138,7 @@ ports::Task<void> ChainWalk::read_ahead(std::uint64_t from) {
   const auto one = [self = shared_from_this(), numbers](std::size_t i) {
     return self->read_header(numbers[i]);
   };
-  std::vector<Header> read = co_await side_by_side<Header>(numbers.size(), kSideBySide, one);
+  std::vector<Header> read = co_await ports::side_by_side<Header>(numbers.size(), kSideBySide, one);
   for (std::size_t i = 0; i < numbers.size(); ++i) {
     headers_.insert_or_assign(numbers[i], std::move(read[i]));
   }

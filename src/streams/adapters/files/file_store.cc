@@ -275,24 +275,47 @@ ports::Task<core::Result<core::Bytes>> FileStore::get_range(std::string name,
   co_return co_await pool_->run(std::move(work));
 }
 
-ports::Task<core::Result<ports::CheckedReads::Range>> FileStore::get_checked(std::string name,
-                                                                             std::uint64_t position,
-                                                                             std::uint64_t length) {
+ports::Task<core::Result<ports::CheckedReads::Content>> FileStore::get_checked(
+    std::string name, std::vector<Range> ranges) {
   CO_TRY_VOID(ports::check_object_name(name));
+  std::size_t length = 0;
+  for (const Range& range : ranges) length += range.length;
   // Memory of the thread that will let go of it: what one block leaves is there for the next, and
   // no fresh page has to be touched. Each thread of the pool would have its own.
-  const std::shared_ptr<char[]> block = std::make_shared_for_overwrite<char[]>(length);
-  auto work = [this, name, position, length, block]() -> core::Result<Range> {
-    const File file = File::open(path_of(name), O_RDONLY);
-    if (!file) return tl::unexpected(failure_to_read(name, errno));
-    std::size_t got = 0;
-    if (const int error = read_at(file.fd(), block.get(), length, position, got); error != 0) {
-      return tl::unexpected(failure_to_read(name, error));
-    }
-    const std::string_view found(block.get(), got);
-    return Range{core::Bytes(block, found), core::crc32c(found)};
+  const std::shared_ptr<char[]> memory = std::make_shared_for_overwrite<char[]>(length);
+  auto work = [this, name, ranges = std::move(ranges), memory] {
+    return gather(name, ranges, memory);
   };
   co_return co_await pool_->run(std::move(work));
+}
+
+core::Result<ports::CheckedReads::Content> FileStore::gather(
+    const std::string& name, const std::vector<Range>& ranges,
+    const std::shared_ptr<char[]>& memory) const {
+  const File file = File::open(path_of(name), O_RDONLY);
+  if (!file) return tl::unexpected(failure_to_read(name, errno));
+  Content content;
+  std::size_t filled = 0;
+  for (std::size_t first = 0, end = 0; first < ranges.size(); first = end) {
+    const std::uint64_t position = ranges[first].position;
+    std::size_t length = 0;
+    for (; end < ranges.size() && ranges[end].position == position + length; ++end) {
+      length += ranges[end].length;
+    }
+    std::size_t got = 0;
+    if (const int error = read_at(file.fd(), memory.get() + filled, length, position, got)) {
+      return tl::unexpected(failure_to_read(name, error));
+    }
+    std::string_view rest(memory.get() + filled, got);
+    for (std::size_t i = first; i < end && ranges[i].length <= rest.size(); ++i) {
+      content.crc32c.push_back(core::crc32c(rest.substr(0, ranges[i].length)));
+      rest.remove_prefix(ranges[i].length);
+    }
+    filled += got;
+    if (got < length) break;
+  }
+  content.bytes = core::Bytes(memory, std::string_view(memory.get(), filled));
+  return content;
 }
 
 core::Result<core::Bytes> FileStore::get(const std::string& name, std::uint64_t position,

@@ -34,8 +34,8 @@ class FileStore final : public ports::ObjectStore, public ports::CheckedReads {
                                                 std::vector<core::Bytes> parts) override;
   ports::Task<core::Result<core::Bytes>> get_range(std::string name, std::uint64_t position,
                                                    std::uint64_t length) override;
-  ports::Task<core::Result<Range>> get_checked(std::string name, std::uint64_t position,
-                                               std::uint64_t length) override;
+  ports::Task<core::Result<Content>> get_checked(std::string name,
+                                                 std::vector<Range> ranges) override;
   ports::Task<core::Result<ports::ObjectInfo>> head(std::string name) override;
   ports::Task<core::Result<std::vector<ports::ObjectInfo>>> list(std::string prefix) override;
   ports::Task<core::Result<void>> remove(std::string name) override;
@@ -67,6 +67,8 @@ class FileStore final : public ports::ObjectStore, public ports::CheckedReads {
                                      const std::vector<core::Bytes>& parts) const;
   core::Result<core::Bytes> get(const std::string& name, std::uint64_t position,
                                 std::uint64_t length) const;
+  core::Result<Content> gather(const std::string& name, const std::vector<Range>& ranges,
+                               const std::shared_ptr<char[]>& memory) const;
   core::Result<std::uint64_t> size_of(const std::string& name) const;
   core::Result<std::vector<ports::ObjectInfo>> list_now(const std::string& prefix) const;
   int list_folder(const std::string& folder, const std::string& prefix,

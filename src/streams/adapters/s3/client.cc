@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <boost/asio/this_coro.hpp>
 #include <utility>
 #include <variant>
 
@@ -10,6 +11,7 @@
 #include "base/core/encoding/percent.h"
 #include "base/core/url.h"
 #include "base/ports/concurrency.h"
+#include "base/ports/signal.h"
 #include "streams/adapters/s3/digest.h"
 #include "streams/adapters/s3/signature.h"
 #include "streams/ports/access_refusal.h"
@@ -159,6 +161,7 @@ CurlRequest Client::call_of(const Request& request, const Credentials& credentia
   call.connect_timeout = options_.transport.connect_timeout;
   call.ca_bundle = options_.transport.ca_bundle;
   call.may_use_proxy = true;
+  call.has_content = request.has_content;
   const std::uint64_t bytes = core::total_size(request.body) + request.most_answer;
   call.timeout = options_.timeout + std::chrono::seconds(bytes / options_.slowest_bytes_per_sec);
   const core::WallMs now = timers_.wall_now() + store_ahead_ms_;
@@ -220,6 +223,11 @@ ports::Task<core::Result<Reply>> Client::send(Request request) {
 
 ports::Task<core::Result<Reply>> Client::send_later(Request request) {
   co_await timers_.sleep_until(timers_.now() + options_.slow_read);
+  if (request.has_content && *request.has_content) {
+    ports::Signal never(co_await ports::asio::this_coro::executor);
+    co_await never.wait();  // The end of the first request cancels this wait.
+    co_return core::fail(Errc::unavailable, "the read was cancelled");
+  }
   counters_.retries += 1;
   co_return co_await send(std::move(request));
 }

@@ -54,6 +54,8 @@ struct Options {
   /// thousands.
   core::Time slow_read = std::chrono::milliseconds(300);
   std::uint64_t small_read_bytes = 1 << 20;
+  /// A larger read up to this size is repeated too, unless its content has begun to arrive.
+  std::uint64_t medium_read_bytes = 8 << 20;
   std::uint64_t most_in_one = 64 << 20;  // Larger objects are sent in parts...
   std::uint64_t part_bytes = 16 << 20;   // ...of so much, in S3 at least 5 MiB.
   std::size_t parts_side_by_side = 4;
@@ -73,6 +75,7 @@ struct Request {
   std::vector<core::Bytes> body;  // Its checksum is sent along.
   std::uint64_t most_answer = 64 << 10;
   bool is_completion = false;  // CompleteMultipartUpload, which must not be repeated after a 409.
+  std::shared_ptr<std::atomic<bool>> has_content;  // If given, a set flag prevents the repetition.
 };
 
 struct Reply {

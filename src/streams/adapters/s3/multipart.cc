@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/core/identity.h"
-#include "streams/adapters/chain/side_by_side.h"
+#include "base/ports/side_by_side.h"
 
 namespace adapters::s3 {
 namespace {
@@ -114,7 +114,7 @@ ports::Task<core::Result<Reply>> upload_once(Client& client, std::string key, Fi
     return send_part(client, key, id, i + 1, runs[i]);
   };
   std::vector<Sent> sent =
-      co_await side_by_side<Sent>(runs.size(), client.options().parts_side_by_side, one);
+      co_await ports::side_by_side<Sent>(runs.size(), client.options().parts_side_by_side, one);
   std::vector<std::string> etags;
   for (Sent& part : sent) {
     if (part && part->meaning == Meaning::done) {

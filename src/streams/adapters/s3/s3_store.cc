@@ -203,9 +203,12 @@ ports::Task<core::Result<core::Bytes>> S3Store::get_range(std::string name, std:
   Request request = request_of(RequestKind::get, "GET", key);
   request.headers.emplace_back("range", fmt::format("bytes={}-{}", position, last));
   request.most_answer = std::max<std::uint64_t>(length, 64 << 10);  // An error takes some too.
-  const bool is_small = length <= client_.options().small_read_bytes;
-  auto reading =
-      is_small ? client_.send_twice_if_slow(std::move(request)) : client_.send(std::move(request));
+  const s3::Options& options = client_.options();
+  if (length > options.small_read_bytes)
+    request.has_content = std::make_shared<std::atomic<bool>>();
+  auto reading = length <= options.medium_read_bytes
+                     ? client_.send_twice_if_slow(std::move(request))
+                     : client_.send(std::move(request));
   CO_TRY(Reply reply, co_await std::move(reading));
   if (reply.meaning == Meaning::beyond) co_return core::Bytes();
   if (reply.meaning != Meaning::done) {

@@ -18,7 +18,8 @@ constexpr std::size_t kEachThread = 4;  // An event loop: three.
 constexpr std::size_t kAdmin = 32;      // Idle ones make room, so supervisors need no more.
 constexpr std::size_t kFewestStreams = 16;
 constexpr std::size_t kMostStreams = 60'000;
-// A takeover reads many small objects. kFiles includes the narrow number.
+// Takeovers and cold readers send many requests at once. kFiles includes the narrow number for
+// each of the two stores.
 constexpr std::size_t kNarrowWalStore = 16;
 constexpr std::size_t kWideWalStore = 96;
 constexpr std::size_t kLeastSpareForWide = 4'096;
@@ -45,11 +46,12 @@ core::Result<DescriptorPlan> plan_descriptors(std::size_t limit, std::size_t thr
   }
   const std::size_t wal_store =
       limit - kept >= kLeastSpareForWide ? kWideWalStore : kNarrowWalStore;
-  const std::size_t streams = limit - kept - (wal_store - kNarrowWalStore);
+  const std::size_t streams = limit - kept - 2 * (wal_store - kNarrowWalStore);
   return DescriptorPlan{.limit = limit,
                         .streams = std::min(streams, kMostStreams),
                         .admin = kAdmin,
-                        .wal_store = wal_store};
+                        .wal_store = wal_store,
+                        .object_store = wal_store};
 }
 
 }  // namespace app

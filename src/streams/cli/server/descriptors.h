@@ -10,9 +10,10 @@ namespace app {
 /// is kept for the stores, the command log and the threads, which must never go without.
 struct DescriptorPlan {
   std::size_t limit = 0;
-  std::size_t streams = 0;    // Connections of clients.
-  std::size_t admin = 0;      // Of those who watch: health checks, metrics.
-  std::size_t wal_store = 0;  // Connections to a bucket that holds the write-ahead log.
+  std::size_t streams = 0;       // Connections of clients.
+  std::size_t admin = 0;         // Of those who watch: health checks, metrics.
+  std::size_t wal_store = 0;     // Connections to a bucket that holds the write-ahead log.
+  std::size_t object_store = 0;  // The same for data objects.
   bool operator==(const DescriptorPlan&) const = default;
 };
 

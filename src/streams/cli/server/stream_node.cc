@@ -43,8 +43,20 @@ std::uint64_t draw_from_system() {
   return (std::uint64_t{device()} << 32) | device();
 }
 
-drivers::EngineOptions engine_options(const ServeOptions& options) {
+drivers::EngineOptions engine_options(const ServeOptions& options, std::size_t bucket_connections) {
   drivers::EngineOptions engine;
+  if (is_s3(options.storage_path)) {
+    // Uploads and indexes need connections too.
+    engine.reads.max_requests = std::min(engine.reads.max_requests, bucket_connections * 3 / 4);
+    engine.cleanup_interval = drivers::cleanup_interval_in_bucket(options.upload_interval);
+  } else {
+    engine.reads = drivers::ReadOptions::for_directory();
+  }
+  if (const char* x = std::getenv("X_AHEAD")) engine.reads.readahead_bytes = std::stoul(x) << 10;
+  if (const char* x = std::getenv("X_KEEP")) engine.reads.keeps_read_blocks = std::stoul(x);
+  if (const char* x = std::getenv("X_REQ")) engine.reads.request_bytes = std::stoul(x) << 10;
+  if (const char* x = std::getenv("X_N")) engine.reads.max_requests = std::stoul(x);
+  if (const char* x = std::getenv("X_SEG")) engine.segment_batch_bytes = std::stoul(x) << 10;
   engine.log_cache_bytes = options.log_cache_bytes;
   engine.block_cache_bytes = options.block_cache_bytes;
   engine.upload_bytes = options.upload_bytes;
@@ -207,7 +219,7 @@ core::Result<void> StreamNode::open_stores() {
     TRY_VOID(convert_format1(options_, random_, timers_.wall_now()));
     TRY(log_, adapters::SqliteLog::open(logic_.get_executor(), options_.meta.path));
   }
-  TRY(store_, open_objects(options_.storage_path, timers_));
+  TRY(store_, open_objects(options_.storage_path, timers_, descriptors_.object_store));
   return {};
 }
 
@@ -388,7 +400,8 @@ void StreamNode::make_node() {
   node.heartbeat_interval = options_.heartbeat_interval;
   node.node_timeout = options_.node_timeout;
   node.lease_ttl = options_.lease_ttl;
-  node.engine = engine_options(options_);
+  node.engine = engine_options(options_, descriptors_.object_store);
+  node.archive.cleanup_interval = node.engine.cleanup_interval;
   node.engine.phases = phases_;
   node.engine.segments = segments_.get();
   node.engine.cleaner.worker = &cleaner_worker_;

@@ -55,12 +55,19 @@ std::optional<FoundStream> StreamFinder::find(stream::ViewPtr view, const std::s
 
 std::optional<FoundStream> StreamFinder::at_hand(const std::string& name) {
   std::optional<FoundStream> found = find(context_.view(), name);
-  if (!found || found->row->deleted || found->is_expired) return std::nullopt;
-  const stream::Route route = stream::route_to(*found->view, context_.life, *found->row);
-  const bool is_sure = !context_.options.is_log_shared || !may_be_deleted(context_, found->id);
-  if (route.kind != stream::RouteKind::here || !is_sure) return std::nullopt;
-  forget_if_stale(found->id, *found->row);
+  if (!found || found->is_expired) return std::nullopt;
+  if (!is_at_hand(*found->view, found->id, *found->row)) return std::nullopt;
   return found;
+}
+
+bool StreamFinder::is_at_hand(const stream::View& view, core::StreamId id,
+                              const stream::StreamRow& row) {
+  if (row.deleted) return false;
+  const stream::Route route = stream::route_to(view, context_.life, row);
+  const bool is_sure = !context_.options.is_log_shared || !may_be_deleted(context_, id);
+  if (route.kind != stream::RouteKind::here || !is_sure) return false;
+  forget_if_stale(id, row);
+  return true;
 }
 
 ports::Task<core::Result<std::optional<FoundStream>>> StreamFinder::look_up(std::string name) {

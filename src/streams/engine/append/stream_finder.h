@@ -28,6 +28,8 @@ class StreamFinder {
 
   /// Returns the stream if this node may serve it without waiting. Otherwise call look_up().
   std::optional<FoundStream> at_hand(const std::string& name);
+  /// The same test for a stream that has not expired.
+  bool is_at_hand(const stream::View& view, core::StreamId id, const stream::StreamRow& row);
 
   /// Returns a stream that this node serves or that is soft-deleted, or nothing if no stream has
   /// that name. An expired stream is deleted first, so that a crash cannot bring it back.

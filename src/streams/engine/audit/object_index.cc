@@ -13,20 +13,28 @@ constexpr std::uint64_t kTailBytes = 64u << 10;
 
 }  // namespace
 
-Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
-                                                   stream::DataObject object, std::uint64_t size) {
+Task<core::Result<ObjectTail>> load_tail(ports::ObjectStore& store, stream::DataObject object,
+                                         std::uint64_t size) {
   const std::string name = stream::name_of(object);
   const std::uint64_t tail_at = size > kTailBytes ? size - kTailBytes : 0;
   CO_TRY(const core::Bytes tail, co_await store.get_range(name, tail_at, size - tail_at));
   CO_TRY(const stream::ObjectFooter footer, stream::parse_footer(object, tail.view(), size));
+  core::Bytes bytes;
   if (footer.index_position >= tail_at && tail.size() == size - tail_at) {
     // A copy, so that a cached index does not keep the whole tail in memory.
-    std::string index(tail.view().substr(footer.index_position - tail_at, footer.index_length));
-    co_return stream::parse_index(footer, core::Bytes(std::move(index)));
+    bytes = core::Bytes(
+        std::string(tail.view().substr(footer.index_position - tail_at, footer.index_length)));
+  } else {
+    CO_TRY(bytes, co_await store.get_range(name, footer.index_position, footer.index_length));
   }
-  CO_TRY(core::Bytes bytes,
-         co_await store.get_range(name, footer.index_position, footer.index_length));
-  co_return stream::parse_index(footer, std::move(bytes));
+  CO_TRY(stream::ObjectIndex index, stream::parse_index(footer, std::move(bytes)));
+  co_return ObjectTail{std::move(index), tail_at == 0 ? tail : core::Bytes()};
+}
+
+Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& store,
+                                                   stream::DataObject object, std::uint64_t size) {
+  CO_TRY(ObjectTail tail, co_await load_tail(store, object, size));
+  co_return std::move(tail.index);
 }
 
 Task<core::Result<void>> check_header(ports::ObjectStore& store, stream::DataObject object) {

@@ -16,6 +16,14 @@ ports::Task<core::Result<stream::ObjectIndex>> load_index(ports::ObjectStore& st
                                                           stream::DataObject object,
                                                           std::uint64_t size);
 
+struct ObjectTail {
+  stream::ObjectIndex index;
+  core::Bytes whole;  // The object, if it is small enough to have come with the index. Unverified.
+};
+/// The same, with any bytes that were read along.
+ports::Task<core::Result<ObjectTail>> load_tail(ports::ObjectStore& store,
+                                                stream::DataObject object, std::uint64_t size);
+
 /// Reads and checks the header of an object that is not a segment object.
 ports::Task<core::Result<void>> check_header(ports::ObjectStore& store, stream::DataObject object);
 

@@ -1,7 +1,5 @@
 #include "streams/engine/cleaner/cleaner_io.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -26,12 +24,13 @@ constexpr core::Time kMaxCredit = std::chrono::milliseconds(100);
 }  // namespace
 
 core::Result<core::Bytes> BlockChunk::batches() const {
-  const std::string_view all = bytes.view();
-  for (const stream::BlockInfo& block : blocks) {
-    const std::uint64_t position = std::min(block.position - blocks.front().position, all.size());
-    TRY_VOID(stream::check_block(object, block, all.substr(position, block.length)));
+  core::Bytes bytes = blocks.front();
+  if (blocks.size() > 1) {
+    std::string all;
+    all.reserve(core::total_size(blocks));
+    for (const core::Bytes& block : blocks) all += block.view();
+    bytes = core::Bytes(std::move(all));
   }
-  if (from == blocks.front().base && end == blocks.back().end) return bytes;
   return stream::batches_in_range({.batches = bytes, .first = from, .end = end});
 }
 
@@ -43,8 +42,8 @@ ports::Task<core::Result<BlockChunk>> CleanerIo::read(core::Offset from, core::O
     const auto before = stream::stored_run_at(*context_.view(), id_, from);
     auto chunk = co_await read_once(from, until);
     if (chunk) {
-      context_.cleaner_stats.read_bytes += chunk->bytes.size();
-      CO_TRY_VOID(co_await pace(chunk->bytes.size()));
+      context_.cleaner_stats.read_bytes += core::total_size(chunk->blocks);
+      CO_TRY_VOID(co_await pace(core::total_size(chunk->blocks)));
       co_return chunk;
     }
     if (!before || chunk.error().code != core::Errc::not_found) co_return chunk;
@@ -63,30 +62,21 @@ ports::Task<core::Result<BlockChunk>> CleanerIo::read_once(core::Offset from, co
   }
   CO_TRY(const auto index, co_await context_.blocks.index(object->id));
   const stream::BlockInfo* block = index->find_block(run->holder, from);
-  if (block == nullptr) {
-    co_return core::fail(core::Errc::corrupt,
-                         fmt::format("{}: no block holds record {} of stream ID {}",
-                                     name_of(*object), from, raw(run->holder)));
-  }
+  if (block == nullptr) co_return context_.blocks.no_block(object->id, run->holder, from);
   const auto blocks = index->blocks(*index->find(run->holder));
   const std::uint64_t max_bytes =
       std::min(kMaxChunkBytes, context_.options.cleaner.memory_bytes / kChunksInMemory);
   until = std::min(until, run->end);
-  BlockChunk chunk{.object = *object, .blocks = {}, .bytes = {}, .from = from};
+  std::vector<ObjectBlock> wanted;
   std::uint64_t length = 0;
   for (const auto& one : blocks.subspan(static_cast<std::size_t>(block - blocks.data()))) {
     if (length > 0 && (one.base >= until || length + one.length > max_bytes)) break;
-    if (one.position != block->position + length) break;  // A gap in a segment object.
-    chunk.blocks.push_back(one);
+    wanted.push_back({object->id, {run->holder, one}});
     length += one.length;
   }
-  CHECK(!chunk.blocks.empty());
-  chunk.end = std::min(until, chunk.blocks.back().end);
-  const std::string name = name_of(*object);
-  auto bytes = co_await context_.ports.store.get_range(name, block->position, length);
-  if (!bytes && bytes.error().code != core::Errc::unavailable)
-    co_await locate_damage(from, chunk.end);
-  CO_TRY(chunk.bytes, std::move(bytes));
+  BlockChunk chunk{
+      .blocks = {}, .from = from, .end = std::min(until, wanted.back().block.info.end)};
+  CO_TRY(chunk.blocks, co_await context_.blocks.read_uncached(std::move(wanted)));
   co_return chunk;
 }
 
@@ -112,25 +102,8 @@ ports::Task<core::Result<core::Offset>> CleanerIo::process(core::Offset from, co
     const core::Result<core::Bytes> batches = chunk.batches();
     return batches ? use(*batches, chunk.end) : tl::unexpected<core::Error>(batches.error());
   };
-  const core::Result<void> used = co_await compute(std::move(work));
-  if (!used && used.error().code == core::Errc::corrupt) co_await locate_damage(from, end);
-  CO_TRY_VOID(used);
+  CO_TRY_VOID(co_await compute(std::move(work)));
   co_return end;
-}
-
-/// Repeats a failed read block by block through the block reader, which records the damage.
-ports::Task<void> CleanerIo::locate_damage(core::Offset from, core::Offset until) {
-  const auto run = stream::stored_run_at(*context_.view(), id_, from);
-  if (!run) co_return;
-  const auto index = co_await context_.blocks.index(run->extent.object);
-  while (index && from < until) {
-    const stream::BlockInfo* info = (*index)->find_block(run->holder, from);
-    if (info == nullptr) co_return;
-    const StreamBlock block{run->holder, *info};
-    const auto content = co_await context_.blocks.read_block(run->extent.object, block);
-    if (!content) co_return;
-    from = info->end;
-  }
 }
 
 CleanerIo::Unreadable CleanerIo::last_unreadable() const {

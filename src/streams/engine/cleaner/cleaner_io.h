@@ -9,16 +9,14 @@
 
 namespace drivers {
 
-/// Consecutive blocks of one stream, whose checksums are not verified yet.
+/// Consecutive verified blocks of one stream.
 struct BlockChunk {
-  stream::DataObject object;
-  std::vector<stream::BlockInfo> blocks;
-  core::Bytes bytes;
+  std::vector<core::Bytes> blocks;
   // The records that were asked for.
   core::Offset from = 0;
   core::Offset end = 0;
 
-  /// Verifies the blocks, and returns the whole batches that hold those records.
+  /// Returns the whole batches that hold those records.
   core::Result<core::Bytes> batches() const;
 };
 
@@ -58,7 +56,6 @@ class CleanerIo {
 
  private:
   ports::Task<core::Result<BlockChunk>> read_once(core::Offset from, core::Offset until);
-  ports::Task<void> locate_damage(core::Offset from, core::Offset until);
 
   EngineContext& context_;
   core::StreamId id_;

@@ -176,35 +176,52 @@ ports::Task<bool> Caretaker::remove_object(std::string name) {
   co_return removed.has_value();
 }
 
+/// Returns the objects that are gone.
+ports::Task<std::vector<core::ObjectId>> Caretaker::remove_objects(
+    std::vector<stream::DataObject> objects) {
+  std::vector<std::string> names;
+  for (const stream::DataObject& object : objects) names.push_back(name_of(object));
+  bool are_gone = false;
+  if (names.size() > 1) are_gone = (co_await context_.ports.store.remove_all(names)).has_value();
+  std::vector<core::ObjectId> removed;
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    bool is_gone = are_gone;
+    if (!is_gone) is_gone = co_await remove_object(names[i]);
+    if (is_gone) removed.push_back(objects[i].id);
+  }
+  co_return removed;
+}
+
 /// An object goes once every node has passed the entry that doomed it (rule P15).
 ports::Task<void> Caretaker::remove_doomed() {
   const stream::ViewPtr view = context_.view();
   const core::Index oldest = oldest_in_use(*view);
-  std::vector<core::ObjectId> removed;
-  std::set<core::ObjectId> needed;  // To rebuild the command log from the archive.
-  bool is_checked = false;
-  std::size_t tries = 0;
+  std::vector<stream::DataObject> doomed;
+  std::uint64_t bytes = 0;
   auto at = view->objects.from(next_doomed_);
-  for (; at != std::default_sentinel && tries < kObjectsPerPass; ++at) {
+  for (; at != std::default_sentinel && doomed.size() < kObjectsPerPass; ++at) {
     if (slice_.is_full()) co_await slice_.pause();
     const auto [id, row] = *at;
     if (row.state != stream::ObjectState::doomed || row.doomed_at > oldest) continue;
     if (stream::is_held_for_backup(*view, id, row)) continue;
-    if (!is_checked) {
-      const auto archived = co_await context_.ports.archive.before_deleting_doomed();
-      if (!archived && archived.error().code != core::Errc::full) co_return;
-      // The other objects hold only deleted records, and deleting them makes room for the archive.
-      if (!archived) needed = stream::merge_sources(context_.ports.archive.tail());
-      is_checked = true;
-    }
-    if (needed.contains(id)) continue;
-    const stream::DataObject object{context_.cluster(), row.life, id};
-    if (co_await remove_object(name_of(object))) removed.push_back(id);
-    next_doomed_ = core::ObjectId{raw(id) + 1};
-    ++tries;
+    doomed.push_back({context_.cluster(), row.life, id});
+    bytes += row.bytes;
   }
-  if (at == std::default_sentinel) next_doomed_ = core::ObjectId{};
+  const bool is_little = doomed.size() < kObjectsPerPass && bytes < context_.options.object_bytes;
+  const core::Time now = context_.ports.timers.now();
+  const bool has_wrapped = next_doomed_ == core::ObjectId{};
+  next_doomed_ = at == std::default_sentinel ? core::ObjectId{} : (*at).key;
+  if (doomed.empty() || (is_little && has_wrapped && now < next_removal_)) co_return;
+  const auto archived = co_await context_.ports.archive.before_deleting_doomed();
+  if (!archived && archived.error().code != core::Errc::full) co_return;
+  if (!archived) {
+    // The other objects hold only deleted records, and deleting them makes room for the archive.
+    const std::set<core::ObjectId> needed = stream::merge_sources(context_.ports.archive.tail());
+    std::erase_if(doomed, [&needed](const auto& object) { return needed.contains(object.id); });
+  }
+  std::vector<core::ObjectId> removed = co_await remove_objects(std::move(doomed));
   if (removed.empty()) co_return;
+  next_removal_ = now + context_.options.cleanup_interval;
   const stream::Command command = stream::ForgetObjects{context_.life, std::move(removed)};
   (void)co_await context_.ports.proposer.propose(command);
 }

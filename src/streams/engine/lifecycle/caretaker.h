@@ -43,6 +43,7 @@ class Caretaker {
   void settle_doubts();
   core::Index oldest_in_use(const stream::View& view) const;
   ports::Task<void> remove_doomed();
+  ports::Task<std::vector<core::ObjectId>> remove_objects(std::vector<stream::DataObject> objects);
   ports::Task<bool> remove_object(std::string name);
 
   EngineContext& context_;
@@ -55,6 +56,7 @@ class Caretaker {
   core::ObjectId next_doomed_{};      // They go round: what cannot be removed holds up no other.
   core::WallMs doubted_ = 0;          // A jump of the clock that was logged.
   core::Time next_failure_line_{0};
+  core::Time next_removal_{0};
   bool is_running_ = false;
   bool is_stopping_ = false;
   Slice slice_;

@@ -1,6 +1,7 @@
 #include "streams/engine/lifecycle/producer_load.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -105,6 +106,24 @@ ports::Task<core::Result<void>> load_producers(EngineContext& context, core::Str
     stream->has_producers = true;
     co_return core::Result<void>{};
   }
+}
+
+ports::Task<core::Result<void>> prefetch_producers(EngineContext& context,
+                                                   std::vector<core::StreamId> streams) {
+  std::set<core::ObjectId> objects;
+  for (const core::StreamId id : streams) {
+    const ActiveStream* stream = context.active.find(id);
+    if (stream == nullptr || stream->has_producers) continue;
+    const stream::StreamRow* row = context.view()->find(id);
+    if (row != nullptr && !row->extents.empty()) objects.insert(row->extents.back().object);
+  }
+  std::vector<core::ObjectId> wanted(objects.begin(), objects.end());
+  const auto indexes = co_await context.blocks.indexes(std::move(wanted));
+  for (const auto& index : indexes) {
+    if (!index && index.error().code == core::Errc::unavailable)
+      co_return tl::unexpected(index.error());
+  }
+  co_return core::Result<void>{};
 }
 
 ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, core::StreamId id) {

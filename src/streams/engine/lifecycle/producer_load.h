@@ -18,6 +18,11 @@ ports::Task<core::Result<stream::ProducerTable>> stored_producers(
 /// not_found: the stream was deleted.
 ports::Task<core::Result<void>> load_producers(EngineContext& context, core::StreamId id);
 
+/// Caches the indexes that load_producers() needs for these streams, with concurrent requests. It
+/// fails only if the store is unavailable.
+ports::Task<core::Result<void>> prefetch_producers(EngineContext& context,
+                                                   std::vector<core::StreamId> streams);
+
 /// Completes the producers of an active stream that were loaded while an object was unreadable.
 /// Fails only if a retry may help. conflict: the stream was busy. unavailable: the store is.
 ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, core::StreamId id);

@@ -16,6 +16,8 @@ using ports::Task;
 namespace {
 
 constexpr std::size_t kArchivedRowsPerSlice = 2'000;
+// Most segments are smaller, and are read with one request.
+constexpr std::uint64_t kSmallArchiveObjectBytes = 64u << 10;
 
 tl::unexpected<core::Error> corrupt_archive_object(const stream::ArchiveName& name,
                                                    std::string_view reason) {
@@ -24,8 +26,9 @@ tl::unexpected<core::Error> corrupt_archive_object(const stream::ArchiveName& na
 }
 
 Task<core::Result<core::Bytes>> read_archive_object(ports::ObjectStore& store, std::string name) {
+  CO_TRY(const core::Bytes first, co_await store.get_range(name, 0, kSmallArchiveObjectBytes));
+  if (first.size() < kSmallArchiveObjectBytes) co_return first;
   CO_TRY(const ports::ObjectInfo info, co_await store.head(name));
-  if (info.size == 0) co_return core::Bytes();
   co_return co_await store.get_range(std::move(name), 0, info.size);
 }
 

@@ -234,6 +234,7 @@ Task<core::Result<void>> LogArchive::run_round() {
   if (!written && written.error().code != Errc::full) co_return written;
   CO_TRY_VOID(co_await ports::check_generation(store_, log_.cluster, log_.generation));
   tail_.drop_through(reached);
+  generation_checks_ += 1;
   co_return written;
 }
 

@@ -53,6 +53,8 @@ class LogArchive final : public LogCarrier {
   const stream::LogTail& tail() const { return tail_; }
   /// The newest snapshot that this process has archived.
   core::Index own_snapshot() const { return own_snapshot_; }
+  /// How often a round has found that no recovery has started.
+  std::uint64_t generation_checks() const { return generation_checks_; }
   std::uint64_t failures() const { return failures_; }
   /// Whether the last write found the store full.
   bool is_store_full() const { return !result_ && result_.error().code == core::Errc::full; }
@@ -90,6 +92,7 @@ class LogArchive final : public LogCarrier {
   core::Index own_snapshot_{};
   std::uint64_t carry_failures_ = 0;
   std::uint64_t failures_ = 0;
+  std::uint64_t generation_checks_ = 0;
   std::uint64_t rounds_requested_ = 0;
   std::uint64_t rounds_begun_ = 0;
   std::uint64_t rounds_done_ = 0;

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <utility>
 
-#include "base/ports/concurrency.h"
 #include "streams/engine/storage/batch_load.h"
 #include "streams/model/record/gap_batch.h"
 #include "streams/model/record/record_batch.h"
@@ -41,24 +41,25 @@ const stream::Extent* extent_at(const stream::StreamRow& row, core::Offset offse
   return found != row.extents.end() && found->base <= offset ? &*found : nullptr;
 }
 
-// A read of at least kBulk bytes within kNearEnd bytes of an object's end prefetches the next one.
-constexpr std::size_t kBulk = std::size_t{1} << 20;
-constexpr std::uint64_t kNearEnd = std::uint64_t{4} << 20;
+// A read returns this much, if it is wanted, even while the block cache is short of memory.
+constexpr std::size_t kAssuredReadBytes = std::size_t{64} << 10;
 
-/// The object after `extent`, if a sequential reader at `offset` is about to need it.
-std::optional<stream::Extent> soon_needed(const stream::StreamRow& row,
-                                          const stream::Extent& extent, core::Offset offset) {
-  if (&extent == &row.extents.back() || (&extent + 1)->is_lost()) return std::nullopt;
-  const auto records = static_cast<double>(extent.end - extent.base);
-  const double left = static_cast<double>(extent.end - offset) / records;
-  const bool is_near = left * static_cast<double>(extent.bytes) <= static_cast<double>(kNearEnd);
-  return is_near ? std::optional(*(&extent + 1)) : std::nullopt;
+/// Starts to load the blocks of a read concurrently, and returns the offset at which they end.
+core::Offset prefetch_read(EngineContext& context, core::StreamId id, core::Offset from,
+                           core::Offset until, std::size_t max_bytes) {
+  const stream::ReadPlan plan = stream::plan_read(*context.view(), id, from, until, max_bytes);
+  context.blocks.prefetch(plan, LoadReason::planned);
+  return plan.ranges.empty() ? from : plan.ranges.back().until;
 }
 
-/// Caches the beginning of `extent`. A failure is reported by the read that needs it.
-ports::Task<void> fetch_ahead(BlockReader& blocks, core::StreamId id, stream::Extent extent) {
-  const core::Offset first = extent.base;
-  (void)co_await blocks.read(id, extent, first, first + 1, kBulk);
+/// Call after a read that has used data objects.
+void read_ahead(EngineContext& context, stream::ReadAhead::Read read, core::Offset until) {
+  const stream::ViewPtr view = context.view();
+  const stream::StreamRow* row = view->find(read.stream);
+  read.has_more = row != nullptr && read.next < std::min(until, row->end);
+  const std::uint64_t bytes = context.blocks.readahead().note(read, context.ports.timers.now());
+  context.blocks.prefetch(stream::plan_read(*view, read.stream, read.next, until, bytes),
+                          LoadReason::readahead);
 }
 
 /// Returns the WAL batches from `offset` up to `until` or about `max_bytes`. The result is empty
@@ -106,6 +107,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches_once(
     std::size_t max_bytes) {
   std::vector<stream::BatchSlice> slices;
   std::size_t bytes = 0;
+  std::optional<core::Offset> planned_end;
   // Each iteration takes a new view, because the previous one may have been suspended.
   while (from < until && (bytes == 0 || bytes < max_bytes)) {
     const stream::ViewPtr view = context.view();
@@ -140,18 +142,13 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches_once(
                                                     "object holds record " +
                                                     std::to_string(from));
     }
-    const stream::Extent wanted = *extent;
-    const core::Offset end = std::min(wanted.end, holder.until);
-    const core::StreamId in = holder.id;
-    const auto next = room >= kBulk ? soon_needed(*holder.row, *extent, from) : std::nullopt;
-    if (next && next->base < holder.until) {
-      ports::spawn(context.ports.executor, fetch_ahead(context.blocks, in, *next));
-    }
-    auto part = co_await context.blocks.read(in, wanted, from, end, room);
-    if (!part) {
-      if (!slices.empty()) break;  // The next read begins here and reports the error.
-      co_return tl::unexpected<core::Error>(std::move(part).error());
-    }
+    if (from >= planned_end.value_or(0))
+      planned_end = prefetch_read(context, id, from, until, room);
+    const stream::StoredRange range{holder.id, *extent, from, std::min(extent->end, holder.until)};
+    const std::size_t assured = kAssuredReadBytes - std::min(bytes, kAssuredReadBytes);
+    auto part = co_await context.blocks.read(range, assured, room);
+    if (!part && slices.empty()) co_return tl::unexpected<core::Error>(std::move(part).error());
+    if (!part || part->empty()) break;  // The next read begins here and reports any error.
     for (stream::BatchSlice& slice : *part) {
       // A read that begins in a gap goes on to the next record, however small its limit is.
       bytes += is_compacted ? stream::record_bytes(slice) : slice.batches.size();
@@ -159,6 +156,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches_once(
       slices.push_back(std::move(slice));
     }
   }
+  if (planned_end) read_ahead(context, {id, slices.front().first, from, bytes}, until);
   co_return slices;
 }
 
@@ -179,6 +177,19 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches(EngineCo
                                                   std::to_string(raw(id)) + ": " +
                                                   slices.error().context);
   }
+}
+
+std::uint64_t estimate_read(const EngineContext& context, core::StreamId id, core::Offset from,
+                            std::uint64_t max_bytes) {
+  constexpr core::Offset kEnd = std::numeric_limits<core::Offset>::max();
+  std::uint64_t bytes = stream::plan_read(*context.view(), id, from, kEnd, max_bytes).bytes;
+  const ActiveStream* stream = context.active.find(id);
+  if (stream != nullptr && std::max(from, stream->uploaded) < stream->durable) {
+    const std::uint64_t record_bytes =
+        stream->dirty_bytes / (stream->durable - stream->uploaded) + 1;
+    bytes += (stream->durable - std::max(from, stream->uploaded)) * record_bytes;
+  }
+  return std::min(bytes, max_bytes);
 }
 
 ports::Task<std::optional<core::Offset>> find_resent_batch(EngineContext& context,

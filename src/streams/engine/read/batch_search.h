@@ -17,6 +17,10 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches(EngineCo
                                                                         core::Offset until,
                                                                         std::size_t max_bytes);
 
+/// Returns about how many bytes such a read would return, without reading.
+std::uint64_t estimate_read(const EngineContext& context, core::StreamId id, core::Offset from,
+                            std::uint64_t max_bytes);
+
 /// Returns the offset of a stored batch that a Kafka producer has sent again, or nothing if the
 /// batch is too old or unreadable.
 ports::Task<std::optional<core::Offset>> find_resent_batch(EngineContext& context,

@@ -127,17 +127,41 @@ ports::Task<core::Result<std::vector<ListedStream>>> StreamReader::list(ListRequ
   co_return listed;
 }
 
+std::optional<core::Offset> StreamReader::known_tail(const stream::View& view, core::StreamId id,
+                                                     const stream::StreamRow& row) {
+  // A read restarts a TTL.
+  const bool may_expire = row.config.ttl_s || row.config.expires_at_ms;
+  if (context_.is_stopping || may_expire || !finder_.is_at_hand(view, id, row)) return std::nullopt;
+  const ActiveStream* stream = context_.active.find(id);
+  if (stream == nullptr) return row.end;
+  return stream->damage ? std::nullopt : std::optional(stream->durable);
+}
+
 void StreamReader::follow(std::string name, std::weak_ptr<TailListener> listener) {
+  const std::optional<FoundStream> found = finder_.at_hand(name);
+  add_listener(found ? found->id : core::StreamId{}, found ? found->row : nullptr,
+               std::move(listener));
+}
+
+void StreamReader::follow(const stream::View& view, core::StreamId id,
+                          std::weak_ptr<TailListener> listener) {
+  const stream::StreamRow* row = view.find(id);
+  const bool is_served = row != nullptr && finder_.is_at_hand(view, id, *row);
+  add_listener(id, is_served ? row : nullptr, std::move(listener));
+}
+
+/// `row` is null if this node does not serve the stream.
+void StreamReader::add_listener(core::StreamId id, const stream::StreamRow* row,
+                                std::weak_ptr<TailListener> listener) {
   const std::shared_ptr<TailListener> present = listener.lock();
   if (!present) return;
   auto update = std::make_shared<stream::TailUpdate>();
-  const std::optional<FoundStream> found = finder_.at_hand(name);
-  if (!found || context_.is_stopping) {  // The listener's next read returns the reason.
+  if (row == nullptr || context_.is_stopping) {  // The listener's next read returns the reason.
     update->gone = true;
     present->on_tail(std::move(update));
     return;
   }
-  ActiveStream& stream = context_.active.get(found->id, *found->row);
+  ActiveStream& stream = context_.active.get(id, *row);
   if (!stream.listeners) {
     stream.listeners = std::make_unique<std::vector<std::weak_ptr<TailListener>>>();
   }

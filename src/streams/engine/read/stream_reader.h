@@ -20,8 +20,14 @@ class StreamReader {
                                                        std::string name);
   ports::Task<core::Result<std::vector<ListedStream>>> list(ListRequest request);
   void follow(std::string name, std::weak_ptr<TailListener> listener);
+  void follow(const stream::View& view, core::StreamId id, std::weak_ptr<TailListener> listener);
+  std::optional<core::Offset> known_tail(const stream::View& view, core::StreamId id,
+                                         const stream::StreamRow& row);
 
  private:
+  void add_listener(core::StreamId id, const stream::StreamRow* row,
+                    std::weak_ptr<TailListener> listener);
+
   EngineContext& context_;
   StreamFinder& finder_;
   AppendQueue& queue_;

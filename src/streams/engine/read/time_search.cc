@@ -180,8 +180,9 @@ ports::Task<core::Result<core::WallMs>> TimeSearch::newest_in(stream::StoredRun 
   if (const auto known = block_times_.find(key); known != block_times_.end()) {
     co_return known->second;
   }
-  CO_TRY(const auto slices, co_await engine_.context().blocks.read(
-                                run.holder, run.extent, block.base, block.end, block.length));
+  const stream::StoredRange range{run.holder, run.extent, block.base, block.end};
+  CO_TRY(const auto slices,
+         co_await engine_.context().blocks.read(range, block.length, block.length));
   const core::WallMs largest = max_timestamp_in(slices);
   if (block_times_.size() >= kMaxCachedBlocks) block_times_.erase(block_times_.begin());
   block_times_.emplace(key, largest);

@@ -1,126 +1,94 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <utility>
 #include <vector>
 
-#include "base/core/bytes.h"
-#include "base/core/ids.h"
-#include "base/core/result.h"
-#include "base/core/time.h"
-#include "base/ports/signal.h"
-#include "streams/engine/engine_status.h"
-#include "streams/engine/storage/block_marks.h"
-#include "streams/engine/storage/damaged_objects.h"
-#include "streams/model/object/index.h"
+#include "streams/engine/storage/block_loader.h"
+#include "streams/model/plan/read_plan.h"
 #include "streams/model/request.h"
-#include "streams/ports/object_store.h"
 
 namespace drivers {
 
-/// Who made the object of that id; none if the command log does not know it (any more).
-using ObjectLookup = std::function<std::optional<stream::DataObject>(core::ObjectId)>;
+struct ObjectBlock {
+  core::ObjectId object{};
+  StreamBlock block;
+};
 
-/// Reads records out of data objects through two bounded caches, indexes and blocks. Each block is
-/// checked against its checksum when it is fetched. A sequential reader finds the next blocks being
-/// fetched already.
+/// Reads verified records from data objects, for clients and for background work.
+///
+/// not_found: the object is gone, so look at the view again. corrupt: the context names the object
+/// and the position.
 class BlockReader {
  public:
-  BlockReader(ports::asio::any_io_executor executor, ports::ObjectStore& store, ObjectLookup lookup,
-              std::size_t cache_bytes, std::size_t readahead_blocks);
+  using IndexPtr = std::shared_ptr<const stream::ObjectIndex>;
 
-  /// Records of `id` from `from` up to `until`, all of which `extent` must hold; about `max_bytes`
-  /// of them, at least one batch.
-  ///
-  /// not_found: the object is gone (compacted away: look at the view again). corrupt: names the
-  /// object and the position.
-  ports::Task<core::Result<std::vector<stream::BatchSlice>>> read(core::StreamId id,
-                                                                  stream::Extent extent,
-                                                                  core::Offset from,
-                                                                  core::Offset until,
+  BlockReader(const ports::asio::any_io_executor& executor, ports::ObjectStore& store,
+              ObjectLookup lookup, std::size_t cache_bytes, const ReadOptions& options);
+
+  /// Returns about `max_bytes` of the range. While memory is short it may stop after `min_bytes`,
+  /// so the result can be empty only if that is 0.
+  ports::Task<core::Result<std::vector<stream::BatchSlice>>> read(stream::StoredRange range,
+                                                                  std::size_t min_bytes,
                                                                   std::size_t max_bytes);
 
-  /// Returns the whole block that holds the record `from` of `id`, and leaves the block cache as it
-  /// is. For background work that reads each block once. Errors are those of read().
-  ports::Task<core::Result<stream::BatchSlice>> read_uncached(core::StreamId id,
-                                                              core::ObjectId object,
-                                                              core::Offset from);
+  /// Starts to load the plan's blocks, as far as the cache has room. The read that needs a block
+  /// reports its failure.
+  void prefetch(const stream::ReadPlan& plan, LoadReason reason);
+  stream::ReadAhead& readahead() { return readahead_; }
 
-  ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> index(
-      core::ObjectId object);
+  /// Returns the blocks in the given order, and leaves the cached blocks as they are.
+  ports::Task<core::Result<std::vector<core::Bytes>>> read_uncached(
+      std::vector<ObjectBlock> blocks);
 
-  std::uint64_t cached_bytes() const { return bytes_; }
+  ports::Task<core::Result<IndexPtr>> index(core::ObjectId object);
+  /// Loads several indexes concurrently, and returns them in the given order.
+  ports::Task<std::vector<core::Result<IndexPtr>>> indexes(std::vector<core::ObjectId> objects);
 
-  /// To be called now and then: lets go of what nobody has read for a minute. A node that once
-  /// served a large read must not hold that memory for ever.
-  void forget_unread(core::Time now);
-
-  /// Reads a block from the store, even if it is cached, and updates damaged().
-  ports::Task<core::Result<core::Bytes>> read_block(core::ObjectId object, StreamBlock wanted);
-  /// Reads the parts of an object that damaged() lists, until one of them fails again.
+  /// Reads the parts of an object that damaged() lists from the store, until one fails again.
   ports::Task<void> recheck(core::ObjectId object);
 
-  DamagedObjects& damaged() { return damaged_; }
-  const DamagedObjects& damaged() const { return damaged_; }
-  const BlockReaderStats& stats() const { return stats_; }
+  /// Call about once a second. Releases the memory of readers that have left.
+  void forget_unread(core::Time now);
 
- private:
-  struct Key {
-    core::ObjectId object{};
-    std::uint64_t position = 0;  // kIndex: the index.
-    auto operator<=>(const Key&) const = default;
-  };
-  struct Held {
-    core::Bytes block;
-    std::shared_ptr<const stream::ObjectIndex> index;
-    std::uint64_t bytes = 0;
-    core::Time read_at{};
-    std::list<Key>::iterator age;
-    std::unique_ptr<const BlockMarks> marks{};  // Once somebody wanted a part of the block.
-  };
-  struct Fetch {
-    explicit Fetch(ports::asio::any_io_executor executor) : done(std::move(executor)) {}
-    ports::Signal done;
-    bool is_done = false;
-    core::Result<core::Bytes> block;
-    core::Result<std::shared_ptr<const stream::ObjectIndex>> index;
-  };
-  static constexpr std::uint64_t kIndex = ~std::uint64_t{0};
-
-  ports::Task<core::Result<core::Bytes>> block(core::ObjectId object, StreamBlock wanted);
+  /// The error for a record that the object's index does not have.
   tl::unexpected<core::Error> no_block(core::ObjectId object, core::StreamId id,
                                        core::Offset offset) const;
-  void narrow(const Key& key, std::size_t max_bytes, stream::BatchSlice& slice);
-  std::shared_ptr<Fetch> start_block(core::ObjectId object, const StreamBlock& wanted);
-  ports::Task<void> fetch_block(core::ObjectId object, StreamBlock wanted,
-                                std::shared_ptr<Fetch> fetch);
-  ports::Task<void> fetch_index(core::ObjectId object, std::shared_ptr<Fetch> fetch);
-  ports::Task<core::Result<std::shared_ptr<const stream::ObjectIndex>>> load_index(
-      core::ObjectId object);
-  core::Result<stream::DataObject> look_up(core::ObjectId object) const;
-  ports::Task<void> note(core::ObjectId object, DamagedObjects::Part part, core::Error* failure);
-  ports::Task<core::Result<core::Bytes>> load_block(core::ObjectId object, stream::BlockInfo info);
-  Held* find(const Key& key);
-  void hold(const Key& key, Held held);
-  void drop_oldest();
+
+  std::uint64_t cached_bytes() const { return cache_.bytes(); }
+  DamagedObjects& damaged() { return loader_.damaged(); }
+  const DamagedObjects& damaged() const { return loader_.damaged(); }
+  const BlockReaderStats& stats() const { return loader_.stats(); }
+
+ private:
+  struct IndexLoad {
+    explicit IndexLoad(const ports::asio::any_io_executor& executor) : done(executor) {}
+    std::vector<std::pair<stream::StoredRange, LoadReason>> prefetches;
+    std::optional<core::Result<CachedPtr>> result;
+    ports::Signal done;
+  };
+
+  ports::Task<core::Result<CachedPtr>> index_part(core::ObjectId object);
+  std::shared_ptr<IndexLoad> start_index(core::ObjectId object);
+  ports::Task<void> run_index(core::ObjectId object, std::shared_ptr<IndexLoad> load);
+  bool prefetch(const CachedPart& index, const stream::StoredRange& range, LoadReason reason);
+  BlockGroup group_at(const stream::ObjectIndex& index, const stream::StoredRange& range) const;
+  CachedPtr find(const CachedPart& index, const BlockGroup& group);
+  ports::Task<core::Result<CachedPtr>> load(BlockGroup& group, core::Offset from, bool is_required);
+  std::optional<stream::BatchSlice> take(CachedPart& part, const BlockGroup& group,
+                                         const stream::StoredRange& range, std::size_t min_bytes,
+                                         std::size_t max_bytes);
 
   ports::asio::any_io_executor executor_;
-  ports::ObjectStore& store_;
-  ObjectLookup lookup_;
-  std::size_t limit_;
-  std::size_t readahead_;
-  std::map<Key, Held> held_;
-  std::list<Key> by_age_;  // Least recently used first.
-  std::map<Key, std::shared_ptr<Fetch>> fetches_;
-  std::uint64_t bytes_ = 0;
-  core::Time now_{};  // When forget_unread was called last.
-  DamagedObjects damaged_;
-  BlockReaderStats stats_;
+  const ReadOptions options_;
+  BlockCache cache_;
+  BlockLoader loader_;
+  stream::ReadAhead readahead_;
+  std::map<core::ObjectId, std::shared_ptr<IndexLoad>> index_loads_;
+  std::shared_ptr<void> alive_ = std::make_shared<int>();  // A request can outlive a takeover.
 };
 
 }  // namespace drivers

@@ -16,6 +16,8 @@ namespace {
 
 // A pass does not grow with the number of streams.
 constexpr std::size_t kRowsPerPass = 4096;
+// Works off a backlog of tiny objects without delaying the other periodic work for long.
+constexpr int kMergesPerPass = 8;
 
 // Of a slice: what a look at a row costs is a step.
 constexpr std::size_t kExtentsPerStep = 16;
@@ -27,7 +29,7 @@ constexpr std::size_t kBytesPerStep = 1'024;
 ports::Task<core::Result<void>> Compactor::pass() {
   const std::size_t damaged = damaged_objects(context_).size();
   const core::Result<void> erased = co_await erase_removed_records();
-  const core::Result<void> merged = co_await merge_once();
+  const core::Result<void> merged = co_await merge_some();
   // DamageWatch reports the object, and the next pass avoids it.
   if (damaged_objects(context_).size() > damaged) co_return core::Result<void>{};
   co_return erased ? merged : erased;
@@ -75,7 +77,16 @@ ports::Task<core::Result<void>> Compactor::evacuate(core::ObjectId object) {
   co_return core::Result<void>{};
 }
 
-ports::Task<core::Result<void>> Compactor::merge_once() {
+ports::Task<core::Result<void>> Compactor::merge_some() {
+  const std::uint64_t enough = merged_bytes_ + context_.options.object_bytes / 2;
+  for (int i = 0; i < kMergesPerPass && merged_bytes_ < enough && context_.is_holder(); ++i) {
+    CO_TRY(const bool has_tried, co_await merge_once());
+    if (!has_tried) break;
+  }
+  co_return core::Result<void>{};
+}
+
+ports::Task<core::Result<bool>> Compactor::merge_once() {
   stream::CompactionSearch search(limits(), stuck_);
   const stream::ViewPtr view = context_.view();
   for (const auto& [id, row] : view->objects) {
@@ -83,15 +94,15 @@ ports::Task<core::Result<void>> Compactor::merge_once() {
     if (slice_.is_full()) co_await slice_.pause();
   }
   if (auto small = search.small_ones(); !small.empty()) {
-    co_return co_await rewrite(std::move(small), 2);
+    CO_TRY_VOID(co_await rewrite(std::move(small), true));
+  } else if (auto fragmented = co_await find_fragmented(); !fragmented.empty()) {
+    CO_TRY_VOID(co_await merge(std::move(fragmented)));
+  } else if (auto hollow = search.hollow_ones(); !hollow.empty()) {
+    CO_TRY_VOID(co_await rewrite(std::move(hollow), false));
+  } else {
+    co_return false;
   }
-  if (auto fragmented = co_await find_fragmented(); !fragmented.empty()) {
-    co_return co_await merge(std::move(fragmented));
-  }
-  if (auto hollow = search.hollow_ones(); !hollow.empty()) {
-    co_return co_await rewrite(std::move(hollow), 1);
-  }
-  co_return core::Result<void>{};
+  co_return true;
 }
 
 stream::CompactionLimits Compactor::limits() const {
@@ -100,13 +111,15 @@ stream::CompactionLimits Compactor::limits() const {
           .output_bytes = context_.options.object_bytes};
 }
 
-/// Moves what lives in `objects`, if that leaves so many of them empty. What led nowhere, or cannot
-/// be read, must not hold up the others: the next pass tries those behind it.
+/// Moves what lives in `objects`, if that is worth it. What led nowhere, or cannot be read, must
+/// not hold up the others: the next pass tries those behind it.
 ports::Task<core::Result<void>> Compactor::rewrite(std::vector<core::ObjectId> objects,
-                                                   std::size_t emptied) {
+                                                   bool is_merge) {
   const core::ObjectId oldest = objects.front();
   auto found = co_await rewrites(std::move(objects));
-  const bool is_worth_it = found && stream::count_emptied(*context_.view(), *found) >= emptied;
+  const bool is_worth_it =
+      found && (is_merge ? stream::is_worth_merging(*context_.view(), *found, limits())
+                         : stream::count_emptied(*context_.view(), *found) > 0);
   core::Result<void> moved;
   if (!found) moved = tl::unexpected<core::Error>(found.error());
   if (is_worth_it) moved = co_await merge(std::move(*found));
@@ -145,8 +158,10 @@ ports::Task<core::Result<std::vector<stream::StreamRewrite>>> Compactor::rewrite
     std::vector<core::ObjectId> objects) {
   std::set<core::StreamId> streams;
   std::vector<core::ObjectId> readable;
-  for (const core::ObjectId object : objects) {
-    const auto index = co_await context_.blocks.index(object);
+  const auto indexes = co_await context_.blocks.indexes(objects);
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    const core::ObjectId object = objects[i];
+    const auto& index = indexes[i];
     if (context_.blocks.damaged().find(object) != nullptr) continue;
     if (!index) co_return tl::unexpected<core::Error>(index.error());
     readable.push_back(object);
@@ -167,54 +182,64 @@ ports::Task<core::Result<std::vector<stream::StreamRewrite>>> Compactor::rewrite
   co_return found;
 }
 
+/// Reads all blocks together, so that those of different streams share requests.
+ports::Task<core::Result<Compactor::Sources>> Compactor::read_sources(
+    const std::vector<stream::StreamRewrite>& rewrites) {
+  Sources sources;
+  std::vector<core::ObjectId> objects;
+  for (const stream::StreamRewrite& rewrite : rewrites) {
+    for (const stream::Extent& extent : rewrite.from) {
+      if (sources.indexes.try_emplace(extent.object).second) objects.push_back(extent.object);
+    }
+  }
+  const auto indexes = co_await context_.blocks.indexes(objects);
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    CO_TRY(sources.indexes[objects[i]], indexes[i]);
+  }
+  for (const stream::StreamRewrite& rewrite : rewrites) {
+    for (const stream::Extent& extent : rewrite.from) {
+      const stream::ObjectIndex& index = *sources.indexes[extent.object];
+      for (core::Offset from = extent.base; from < extent.end;) {
+        const stream::BlockInfo* info = index.find_block(rewrite.stream, from);
+        if (info == nullptr)
+          co_return context_.blocks.no_block(extent.object, rewrite.stream, from);
+        sources.blocks.push_back({extent.object, {rewrite.stream, *info}});
+        from = info->end;
+      }
+      if (slice_.is_full()) co_await slice_.pause();
+    }
+  }
+  CO_TRY(sources.contents, co_await context_.blocks.read_uncached(sources.blocks));
+  co_return sources;
+}
+
 ports::Task<core::Result<void>> Compactor::copy(const stream::StreamRewrite& rewrite,
-                                                stream::ObjectBuilder& builder) {
+                                                Sources& sources, stream::ObjectBuilder& builder) {
   const core::StreamId id = rewrite.stream;
   builder.begin();
-  CO_TRY_VOID(co_await copy_records(rewrite, builder));
-  const stream::Extent last = rewrite.from.back();
-  CO_TRY(const auto index, co_await context_.blocks.index(last.object));
-  const stream::ObjectStream* part = index->find(id);
-  if (part == nullptr) {
-    co_return core::fail(core::Errc::corrupt, name_of(*context_.data_object(last.object)) +
-                                                  ": its index does not list stream ID " +
-                                                  std::to_string(raw(id)));
+  for (std::size_t& at = sources.next;
+       at < sources.blocks.size() && sources.blocks[at].block.stream == id; ++at) {
+    const stream::BatchTimes times = co_await times_.of(sources.blocks[at].object);
+    const core::Bytes block = std::move(sources.contents[at]);
+    CO_TRY_VOID(builder.append(id, {block}, times));
+    if (slice_.is_full(kStepsPerRead + block.size() / kBytesPerStep)) co_await slice_.pause();
   }
+  const stream::ObjectStream* part = sources.indexes[rewrite.from.back().object]->find(id);
   CO_TRY(const stream::ProducerTable producers,
          co_await stored_producers(context_, id, rewrite.from));
   builder.end(id, part->epoch, producers);
   co_return core::Result<void>{};
 }
 
-ports::Task<core::Result<void>> Compactor::copy_records(const stream::StreamRewrite& rewrite,
-                                                        stream::ObjectBuilder& builder) {
-  const core::StreamId id = rewrite.stream;
-  const std::uint64_t before = builder.size();
-  for (const stream::Extent& extent : rewrite.from) {
-    const stream::BatchTimes times = co_await times_.of(extent.object);
-    for (core::Offset from = extent.base; from < extent.end;) {
-      CO_TRY(const stream::BatchSlice block,
-             co_await context_.blocks.read_uncached(id, extent.object, from));
-      from = block.end;
-      CO_TRY_VOID(builder.append(id, {block.batches}, times));
-      const std::size_t steps = kStepsPerRead + block.batches.size() / kBytesPerStep;
-      if (slice_.is_full(steps)) co_await slice_.pause();
-    }
-  }
-  if (builder.size() > before) co_return core::Result<void>{};
-  co_return core::fail(
-      core::Errc::corrupt,
-      "the data objects of stream ID " + std::to_string(raw(id)) + " contain none of its records");
-}
-
 ports::Task<core::Result<void>> Compactor::merge(std::vector<stream::StreamRewrite> rewrites) {
   const PhaseHold merging(context_.options.phases, Phase::compaction);
+  CO_TRY(Sources sources, co_await read_sources(rewrites));
   ObjectWriter writer(context_);
   CO_TRY(const core::ObjectId object, co_await writer.reserve());
   stream::ObjectBuilder builder(writer.object(object));
   core::Result<void> copied;
   for (const stream::StreamRewrite& rewrite : rewrites) {
-    copied = co_await copy(rewrite, builder);
+    copied = co_await copy(rewrite, sources, builder);
     if (!copied) break;
   }
   if (!copied) {
@@ -222,6 +247,7 @@ ports::Task<core::Result<void>> Compactor::merge(std::vector<stream::StreamRewri
     co_return copied;
   }
   const stream::BuiltObject built = builder.finish();
+  merged_bytes_ += built.size;
   const auto stored = co_await writer.store(object, built);
   if (!stored) {
     co_await writer.abandon(object);

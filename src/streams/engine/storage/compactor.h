@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <vector>
 
@@ -21,28 +22,39 @@ class Compactor {
   explicit Compactor(EngineContext& context)
       : context_(context), slice_(context.ports.executor), times_(context), erasures_(context) {}
 
-  /// Rewrites some objects that hold records which key compaction removed, and makes one merge if
-  /// there is one to do. After an error, the objects concerned are unchanged.
+  /// Rewrites some objects that hold records which key compaction removed, and merges about one
+  /// full object at most. After an error, the objects concerned are unchanged.
   ports::Task<core::Result<void>> pass();
 
  private:
+  /// The blocks of a merge, in the order in which they are copied.
+  struct Sources {
+    std::vector<ObjectBlock> blocks;
+    std::vector<core::Bytes> contents;
+    std::map<core::ObjectId, BlockReader::IndexPtr> indexes;
+    std::size_t next = 0;
+  };
+
   stream::CompactionLimits limits() const;
   ports::Task<core::Result<void>> erase_removed_records();
   ports::Task<core::Result<void>> evacuate(core::ObjectId object);
-  ports::Task<core::Result<void>> merge_once();
+  ports::Task<core::Result<void>> merge_some();
+  /// Returns false if there is nothing to try.
+  ports::Task<core::Result<bool>> merge_once();
   ports::Task<std::vector<stream::StreamRewrite>> find_fragmented();
-  ports::Task<core::Result<void>> rewrite(std::vector<core::ObjectId> objects, std::size_t emptied);
+  ports::Task<core::Result<void>> rewrite(std::vector<core::ObjectId> objects, bool is_merge);
   ports::Task<core::Result<std::vector<stream::StreamRewrite>>> rewrites(
       std::vector<core::ObjectId> objects);
-  ports::Task<core::Result<void>> copy(const stream::StreamRewrite& rewrite,
+  ports::Task<core::Result<Sources>> read_sources(
+      const std::vector<stream::StreamRewrite>& rewrites);
+  ports::Task<core::Result<void>> copy(const stream::StreamRewrite& rewrite, Sources& sources,
                                        stream::ObjectBuilder& builder);
-  ports::Task<core::Result<void>> copy_records(const stream::StreamRewrite& rewrite,
-                                               stream::ObjectBuilder& builder);
   ports::Task<core::Result<void>> merge(std::vector<stream::StreamRewrite> rewrites);
 
   EngineContext& context_;
   core::StreamId next_looked_at_{};  // For fragments: the rows go round.
   std::set<core::ObjectId> stuck_;   // A merge with these led nowhere since the last that did.
+  std::uint64_t merged_bytes_ = 0;
   Slice slice_;
   ObjectTimes times_;
   ErasureSearch erasures_;

@@ -22,10 +22,26 @@ ports::Task<stream::BatchTimes> ObjectTimes::of(core::ObjectId id) {
   if (const auto known = by_writer_.find(object->life); known != by_writer_.end()) {
     co_return known->second;
   }
-  const std::string name = name_of(*object);
+  if (const auto running = reads_.find(id); running != reads_.end()) {
+    const std::shared_ptr<HeaderRead> read = running->second;
+    while (!read->result) co_await read->done.wait();
+    co_return *read->result;
+  }
+  const auto read = std::make_shared<HeaderRead>(context_.ports.executor);
+  reads_.emplace(id, read);
+  read->result = co_await read_header(id, *object);
+  reads_.erase(id);
+  read->done.notify_all();
+  co_return *read->result;
+}
+
+ports::Task<stream::BatchTimes> ObjectTimes::read_header(core::ObjectId id,
+                                                         stream::DataObject object) {
+  using stream::BatchTimes;
+  const std::string name = name_of(object);
   const auto head = co_await context_.ports.store.get_range(name, 0, stream::kObjectHeaderSize);
   if (!head) co_return BatchTimes::unchecked;
-  const auto is_checked = stream::has_checked_times(*object, head->view());
+  const auto is_checked = stream::has_checked_times(object, head->view());
   if (!is_checked) {
     // A segment object has no header. Every release that writes one checks the times.
     const auto index = co_await context_.blocks.index(id);
@@ -33,7 +49,7 @@ ports::Task<stream::BatchTimes> ObjectTimes::of(core::ObjectId id) {
   }
   const BatchTimes times = *is_checked ? BatchTimes::checked : BatchTimes::unchecked;
   if (by_writer_.size() >= kMaxWriters) by_writer_.clear();
-  by_writer_.emplace(object->life, times);
+  by_writer_.emplace(object.life, times);
   co_return times;
 }
 

@@ -1,7 +1,10 @@
 #pragma once
 
 #include <map>
+#include <memory>
+#include <optional>
 
+#include "base/ports/signal.h"
 #include "streams/engine/local_node.h"
 #include "streams/model/object/builder.h"
 
@@ -17,7 +20,17 @@ class ObjectTimes {
   ports::Task<stream::BatchTimes> of(core::ObjectId id);
 
  private:
+  /// The partitions of one request share the read of a header.
+  struct HeaderRead {
+    explicit HeaderRead(const ports::asio::any_io_executor& executor) : done(executor) {}
+    std::optional<stream::BatchTimes> result;
+    ports::Signal done;
+  };
+
+  ports::Task<stream::BatchTimes> read_header(core::ObjectId id, stream::DataObject object);
+
   EngineContext& context_;
+  std::map<core::ObjectId, std::shared_ptr<HeaderRead>> reads_;
   std::map<core::Life, stream::BatchTimes> by_writer_;
 };
 

@@ -222,6 +222,7 @@ core::Result<void> ObjectPacker::add_batches(core::StreamId id,
 ports::Task<core::Result<void>> ObjectPacker::fill_all(std::vector<core::StreamId> chosen,
                                                        stream::ObjectBuilder& builder,
                                                        std::vector<Part>& parts) {
+  CO_TRY_VOID(co_await prefetch_producers(context_, chosen));
   core::Result<void> stored;
   for (const core::StreamId id : chosen) {
     stored = co_await fill(id, builder, parts);

@@ -71,9 +71,6 @@ ports::Task<core::Result<void>> UploadRound::upload(std::vector<core::StreamId> 
 }
 
 ports::Task<core::Result<void>> UploadRound::upload_segment(stream::TrackedSegment segment) {
-  std::ranges::sort(segment.streams);
-  const auto repeats = std::ranges::unique(segment.streams);
-  segment.streams.erase(repeats.begin(), repeats.end());
   if (!segments_.is_next_for_all(segment)) co_return core::Result<void>{};
   std::optional<PhaseHold> uploading(std::in_place, context_.options.phases, Phase::upload);
   CO_TRY(const std::uint64_t bytes,
@@ -95,7 +92,8 @@ ports::Task<core::Result<bool>> UploadRound::link_segment(const stream::TrackedS
                                                           std::uint64_t segment_bytes) {
   const stream::DataObject object = ObjectWriter(context_).object(object_);
   stream::ObjectBuilder builder(object, segment_bytes);
-  CO_TRY_VOID(co_await packer_.fill_all(segment.streams, builder, parts_));
+  std::vector<core::StreamId> streams(segment.streams.begin(), segment.streams.end());
+  CO_TRY_VOID(co_await packer_.fill_all(std::move(streams), builder, parts_));
   // The index must list every batch in the file, or erasing its records would miss this copy.
   if (builder.size() != segment.bytes) co_return false;
   built_ = builder.finish();
@@ -125,7 +123,7 @@ ports::Task<core::Result<void>> UploadRound::complete() {
     context_.stats.upload_bytes += built_.size;
     if (is_linked_) context_.stats.linked_bytes += built_.size;
   }
-  co_await trimmer_.trim();
+  if (context_.ports.timers.now() >= trimmer_.due_at()) co_await trimmer_.trim();
   co_return core::Result<void>{};
 }
 

@@ -71,7 +71,8 @@ ports::Task<void> Uploader::run() {
 /// a write to the log archive, so a series of requests that append nothing shares one.
 ports::Task<void> Uploader::wait_for_work() {
   ports::Timers& timers = context_.ports.timers;
-  const bool is_deferred = timers.now() < next_idle_trim_;
+  const core::Time due = std::max(next_idle_trim_, trimmer_.due_at());
+  const bool is_deferred = timers.now() < due;
   if (!is_deferred) {
     const std::uint64_t before = trimmer_.first_sequence();
     const std::uint64_t sequence = trimmer_.next_sequence();
@@ -83,7 +84,7 @@ ports::Task<void> Uploader::wait_for_work() {
   if (is_stopping_ || has_work()) co_return;
   is_waiting_for_work_ = true;
   if (is_deferred || trimmer_.has_failed() || trimmer_.earlier_lives() > 0) {
-    const core::Time again = is_deferred ? next_idle_trim_ : timers.now() + kRemoveAgain;
+    const core::Time again = is_deferred ? due : timers.now() + kRemoveAgain;
     co_await ports::first_of(context_.upload_wanted.wait(), timers.sleep_until(again));
   } else {
     co_await context_.upload_wanted.wait();
@@ -111,6 +112,12 @@ ports::Task<core::Result<void>> Uploader::upload_round(bool spares_segments) {
   co_return result;
 }
 
+ports::Task<core::Result<void>> Uploader::join_upload() {
+  if (!is_uploading_) co_return co_await upload_now();
+  co_await finished_.wait();
+  co_return core::Result<void>{};
+}
+
 ports::Task<core::Result<void>> Uploader::store_up_to(core::StreamId id, core::Offset end) {
   for (;;) {
     const stream::ViewPtr view = context_.view();
@@ -124,7 +131,7 @@ ports::Task<core::Result<void>> Uploader::store_up_to(core::StreamId id, core::O
     if (row->deleted || !context_.owns(*row) || context_.is_stopping) {
       co_return core::fail(core::Errc::unavailable, "this node no longer serves the stream; retry");
     }
-    CO_TRY_VOID(co_await upload_now());
+    CO_TRY_VOID(co_await join_upload());
   }
 }
 

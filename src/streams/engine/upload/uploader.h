@@ -28,6 +28,9 @@ class Uploader {
   /// Uploads as many waiting records as fit into one object. It is safe to retry after an error.
   ports::Task<core::Result<void>> upload_now() { return upload_round(false); }
 
+  /// Waits for the running round, or else runs one. Concurrent callers thus share their uploads.
+  ports::Task<core::Result<void>> join_upload();
+
   /// Ends `run`; returns when it has ended.
   ports::Task<void> stop();
 

@@ -33,9 +33,20 @@ ports::Task<void> WalTrimmer::trim() {
   is_trim_pending_ = !trimmed;
   if (trimmed) {
     trimmed_ = first;
+    trimmed_at_ = context_.ports.timers.now();
+    uploaded_at_trim_ = context_.stats.upload_bytes;
   } else {
     note_trim_failure(trimmed.error());
   }
+}
+
+core::Time WalTrimmer::due_at() const {
+  // A takeover also reads the records that wait for a trim.
+  const bool is_much =
+      next_sequence_ - trimmed_ >= context_.options.upload_records / 2 ||
+      context_.stats.upload_bytes - uploaded_at_trim_ >= context_.options.upload_bytes;
+  if (is_much || is_trimmed() || is_trim_pending_ || !earlier_.empty()) return core::Time(0);
+  return trimmed_at_ + context_.options.cleanup_interval;
 }
 
 /// Counts every failure, and logs at most one per minute.

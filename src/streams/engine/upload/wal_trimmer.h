@@ -24,6 +24,8 @@ class WalTrimmer {
   /// Trims this incarnation's WAL, and deletes those of earlier incarnations that have no needed
   /// record. The next call retries whatever fails.
   ports::Task<void> trim();
+  /// The earliest time for a trim that no caller waits for. See EngineOptions::cleanup_interval.
+  core::Time due_at() const;
 
   /// The number of WALs of earlier incarnations that wait for their deletion.
   std::size_t earlier_lives() const { return earlier_.size(); }
@@ -44,6 +46,8 @@ class WalTrimmer {
   std::vector<core::Life> earlier_;
   std::uint64_t next_sequence_ = 0;
   std::uint64_t trimmed_ = 0;
+  core::Time trimmed_at_{0};
+  std::uint64_t uploaded_at_trim_ = 0;  // EngineStats::upload_bytes at that time.
   std::optional<core::Time> trim_failure_logged_at_;
   bool is_trim_pending_ = false;  // The last trim failed.
   int removals_ = 0;              // Running calls of remove_log().

@@ -51,6 +51,8 @@ std::vector<Sample> engine_counters(const EngineStats& stats, const BlockReaderS
       counter("block_misses_total", "Blocks fetched from the object store", blocks.block_misses),
       counter("block_fetched_bytes_total", "Bytes fetched from the object store",
               blocks.bytes_fetched),
+      counter("block_requests_total", "Requests to the object store for blocks or an index",
+              blocks.requests),
   };
 }
 

@@ -36,11 +36,19 @@ struct Produce : AnyToken {
   }
 };
 
-/// Each topic needs `read`. A fetch with a denied topic does not wait for records.
+/// Each topic needs `read`. A fetch with a denied topic does not wait for records. It also has no
+/// session, in which the client would receive the denial only once.
 struct Fetch : AnyToken {
   static bool admit(Check& check, kafka::FetchRequest& request, kafka::FetchAnswer& denied) {
     const bool has_rest = Topics<Right::read>::admit(check, request, denied);
-    if (!denied.topics.empty()) request.max_wait_ms = 0;
+    if (denied.topics.empty()) return has_rest;
+    if (request.is_incremental()) {
+      denied.topics.clear();
+      denied.error = ErrorCode::fetch_session_id_not_found;  // The client sends a full fetch next.
+      return false;
+    }
+    request.max_wait_ms = 0;
+    request.session_epoch = kafka::FetchRequest::kNoSession;
     return has_rest;
   }
 };

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/core/encoding/crc32c.h"
+#include "base/ports/side_by_side.h"
 #include "streams/kafka/partition_leaders.h"
 #include "streams/model/groups/classic_record.h"
 #include "streams/model/plan/time_plan.h"
@@ -34,11 +35,14 @@ std::size_t GroupShards::index_of(const std::string& group) {
 
 ports::Task<bool> GroupShards::make_streams() {
   if (has_streams_) co_return true;
+  std::vector<std::string> missing;
   for (std::size_t index = 0; index < kGroupShards; ++index) {
-    const std::string name = stream_name(index);
-    if (engine_.view()->names.find(name) != nullptr) continue;
-    const auto made = co_await engine_.admin().create_anywhere(name);
-    if (!made && made.error().code != core::Errc::conflict) co_return false;
+    if (!engine_.view()->names.contains(stream_name(index))) missing.push_back(stream_name(index));
+  }
+  if (!missing.empty()) {
+    stream::TopicSettings none;
+    const auto made = co_await engine_.admin().create_streams(std::move(missing), std::move(none));
+    if (!made) co_return false;
   }
   has_streams_ = true;
   co_return true;
@@ -270,8 +274,10 @@ void GroupShards::end() {
 
 ports::Task<core::Result<std::vector<GroupShardPtr>>> GroupShards::own_shards() {
   std::vector<GroupShardPtr> own;
-  for (std::size_t index = 0; index < kGroupShards; ++index) {
-    auto held = co_await shard(index);
+  std::function<ports::Task<core::Result<GroupShardPtr>>(std::size_t)> load_one =
+      [this](std::size_t index) { return shard(index); };
+  auto loaded = co_await ports::side_by_side(kGroupShards, kGroupShards, std::move(load_one));
+  for (core::Result<GroupShardPtr>& held : loaded) {
     if (held) {
       own.push_back(std::move(*held));
       continue;

@@ -1,45 +1,56 @@
 #pragma once
 
-#include <set>
-#include <string>
-#include <utility>
+#include <memory>
+#include <vector>
 
-#include "streams/engine/engine.h"
-#include "streams/kafka/records/request_waits.h"
-#include "streams/node/topics/outcome_reader.h"
-#include "streams/protocol/kafka/fetch.h"
+#include "streams/kafka/records/fetch_session.h"
+#include "streams/kafka/records/partition_ids.h"
+#include "streams/kafka/records/partition_reader.h"
 
 namespace drivers {
 
-/// Reads batches for consumers.
+/// Serves fetches. It divides a response among the partitions, reads them concurrently, and while
+/// it waits examines only those that change.
 class FetchService {
  public:
   /// `max_fetch` limits the bytes of one response.
-  FetchService(Engine& engine, RequestWaits& waits, std::size_t max_fetch)
-      : engine_(engine), waits_(waits), max_fetch_(max_fetch), outcomes_(engine) {}
+  FetchService(Engine& engine, RequestWaits& waits, std::size_t max_fetch);
 
-  /// Waits for the request's minimum size, for at most its wait time.
-  ports::Task<kafka::FetchAnswer> fetch(kafka::FetchRequest request);
+  /// Waits for the request's minimum size, for at most its wait time. A response has at least one
+  /// batch if there is one, however slow the store is.
+  ports::Task<kafka::FetchAnswer> fetch(kafka::FetchRequest request, FetchClient client = {});
 
  private:
-  class Waiter;
+  using Slot = FetchSession::Slot;
+  struct Limits {
+    std::size_t min_bytes = 0;
+    std::size_t max_bytes = 0;
+    core::Time wait_end{};
+    bool is_committed = false;
+  };
+  struct Reads;
+  struct Found {
+    std::size_t bytes = 0;
+    std::size_t gap_bytes = 0;
+    bool has_error = false;
+  };
 
-  ports::Task<std::size_t> fetch_all(const kafka::FetchRequest& request, kafka::FetchAnswer& answer,
-                                     bool& must_answer);
-  ports::Task<kafka::FetchAnswer::Partition> fetch_one(Engine::Confirmation confirmed,
-                                                       std::string topic,
-                                                       kafka::FetchRequest::Partition wanted,
-                                                       std::size_t room, bool is_first,
-                                                       bool is_committed);
-  ports::Task<void> tell_aborted(OutcomeReader::Run run, kafka::FetchAnswer::Partition& told);
+  ports::Task<std::vector<Slot*>> read_slots(Engine::Confirmation confirmed,
+                                             std::vector<Slot*> slots, Limits limits);
+  bool needs_read(Slot& slot, bool is_confirmed, bool is_committed, bool& is_optional);
+  static ports::Task<void> run_read(ports::Task<Fetched> read, std::shared_ptr<Reads> reads,
+                                    std::size_t index);
+  ports::Task<void> await_reads(Reads& reads, Limits limits);
+  static Found fit_response(const std::vector<Slot*>& slots, std::size_t max_bytes);
+  void follow(const std::vector<Slot*>& slots);
   void add_leaders(kafka::FetchAnswer& answer) const;
-  void note_damage(const std::string& stream, std::int64_t offset, const core::Error& error);
 
   Engine& engine_;
   RequestWaits& waits_;
   const std::size_t max_fetch_;
-  OutcomeReader outcomes_;
-  std::set<std::pair<std::string, std::int64_t>> damage_;  // Logged, by stream and offset.
+  PartitionReader reader_;
+  PartitionIds partitions_;
+  FetchSessions sessions_;
 };
 
 }  // namespace drivers

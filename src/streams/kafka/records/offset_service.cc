@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/kafka/for_each_partition.h"
 #include "streams/kafka/kafka_errors.h"
 #include "streams/kafka/leader_epochs.h"
 #include "streams/model/rewind/rewinds.h"
@@ -57,36 +58,34 @@ ports::Task<core::Result<Found>> OffsetService::offset_at(Engine::Confirmation c
   co_return found;
 }
 
+ports::Task<Found> OffsetService::list_offset(Engine::Confirmation confirmed, std::string topic,
+                                              kafka::ListOffsetsRequest::Partition wanted,
+                                              bool is_committed) {
+  Found one;
+  const stream::ViewPtr now = engine_.view();
+  const stream::Partition partition = stream::partition_of(*now, topic, wanted.index);
+  if (partition.row == nullptr) {
+    one.error = ErrorCode::unknown_topic_or_partition;
+  } else if (wanted.timestamp < kafka::kEarliestLocal) {
+    one.error = ErrorCode::unsupported_version;
+  } else {
+    co_await waits_.await_transfer(partition.id);
+    auto found = co_await offset_at(confirmed, partition.row->name, wanted.timestamp, is_committed);
+    if (found) one = *found;
+    if (!found) one.error = kafka_error(found.error());
+  }
+  one.index = wanted.index;
+  co_return one;
+}
+
 ports::Task<kafka::ListOffsetsAnswer> OffsetService::list_offsets(
     kafka::ListOffsetsRequest request) {
-  kafka::ListOffsetsAnswer answer;
   const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
-  for (const auto& topic : request.topics) {
-    auto& told = answer.topics.emplace_back();
-    told.name = topic.name;
-    for (const auto& wanted : topic.partitions) {
-      Found one;
-      const stream::ViewPtr now = engine_.view();
-      const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
-      if (partition.row == nullptr) {
-        one.error = ErrorCode::unknown_topic_or_partition;
-      } else if (wanted.timestamp < kafka::kEarliestLocal) {
-        one.error = ErrorCode::unsupported_version;
-      } else {
-        co_await waits_.await_transfer(partition.id);
-        auto found = co_await offset_at(confirmed, partition.row->name, wanted.timestamp,
-                                        request.is_committed);
-        if (found) {
-          one = *found;
-        } else {
-          one.error = kafka_error(found.error());
-        }
-      }
-      one.index = wanted.index;
-      told.partitions.push_back(one);
-    }
-  }
-  co_return answer;
+  const auto one = [this, confirmed, is_committed = request.is_committed](const std::string& topic,
+                                                                          const auto& wanted) {
+    return list_offset(confirmed, topic, wanted, is_committed);
+  };
+  co_return co_await for_each_partition<kafka::ListOffsetsAnswer>(std::move(request.topics), one);
 }
 
 ports::Task<kafka::LeaderEpochAnswer> OffsetService::leader_epoch(

@@ -20,6 +20,9 @@ class OffsetService {
   ports::Task<kafka::LeaderEpochAnswer> leader_epoch(kafka::LeaderEpochRequest request);
 
  private:
+  ports::Task<kafka::ListOffsetsAnswer::Partition> list_offset(
+      Engine::Confirmation confirmed, std::string topic,
+      kafka::ListOffsetsRequest::Partition wanted, bool is_committed);
   ports::Task<core::Result<kafka::ListOffsetsAnswer::Partition>> offset_at(
       Engine::Confirmation confirmed, std::string name, std::int64_t timestamp, bool is_committed);
 

@@ -21,6 +21,9 @@ class ProducerService {
       kafka::DescribeProducersRequest request);
 
  private:
+  ports::Task<kafka::DescribedProducers::Partition> describe_partition(std::string topic,
+                                                                       std::int32_t index);
+
   Engine& engine_;
   std::uint64_t next_producer_ = 0;  // The reserved IDs are [next_producer_, last_producer_).
   std::uint64_t last_producer_ = 0;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "streams/engine/engine.h"
+#include "streams/kafka/for_each_partition.h"
 #include "streams/kafka/kafka_errors.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/topic.h"
@@ -236,45 +237,45 @@ ports::Task<std::vector<TopicOutcome>> TopicAdmin::delete_topics(
   co_return outcomes;
 }
 
+ports::Task<kafka::DeleteRecordsAnswer::Partition> TopicAdmin::trim_partition(
+    std::string topic, kafka::DeleteRecordsRequest::Partition wanted) {
+  kafka::DeleteRecordsAnswer::Partition one;
+  one.index = wanted.index;
+  const stream::ViewPtr now = engine_.view();
+  const stream::Partition partition = stream::partition_of(*now, topic, wanted.index);
+  if (partition.row == nullptr) {
+    one.error = ErrorCode::unknown_topic_or_partition;
+    co_return one;
+  }
+  if (forbids_delete_records(*now, topic)) {
+    one.error = ErrorCode::policy_violation;
+    co_return one;
+  }
+  const std::string name = partition.row->name;
+  const auto facts = co_await engine_.facts(name);
+  if (!facts) {
+    one.error = kafka_error(facts.error());
+    co_return one;
+  }
+  const auto start = wanted.offset == -1 ? facts->tail : static_cast<core::Offset>(wanted.offset);
+  const auto trimmed = co_await engine_.trim(name, start);
+  if (!trimmed) {
+    one.error = kafka_error(trimmed.error());
+  } else if (*trimmed != TrimStatus::done) {
+    one.error = *trimmed == TrimStatus::beyond_tail ? ErrorCode::offset_out_of_range
+                                                    : ErrorCode::unknown_topic_or_partition;
+  } else {
+    one.low_watermark = static_cast<std::int64_t>(std::max(start, facts->start));
+  }
+  co_return one;
+}
+
 ports::Task<kafka::DeleteRecordsAnswer> TopicAdmin::delete_records(
     kafka::DeleteRecordsRequest request) {
-  kafka::DeleteRecordsAnswer answer;
-  for (const auto& topic : request.topics) {
-    auto& told = answer.topics.emplace_back();
-    told.name = topic.name;
-    for (const auto& wanted : topic.partitions) {
-      auto& one = told.partitions.emplace_back();
-      one.index = wanted.index;
-      const stream::ViewPtr now = engine_.view();
-      const stream::Partition partition = stream::partition_of(*now, topic.name, wanted.index);
-      if (partition.row == nullptr) {
-        one.error = ErrorCode::unknown_topic_or_partition;
-        continue;
-      }
-      if (forbids_delete_records(*now, topic.name)) {
-        one.error = ErrorCode::policy_violation;
-        continue;
-      }
-      const std::string name = partition.row->name;
-      const auto facts = co_await engine_.facts(name);
-      if (!facts) {
-        one.error = kafka_error(facts.error());
-        continue;
-      }
-      const auto start =
-          wanted.offset == -1 ? facts->tail : static_cast<core::Offset>(wanted.offset);
-      const auto trimmed = co_await engine_.trim(name, start);
-      if (!trimmed) {
-        one.error = kafka_error(trimmed.error());
-      } else if (*trimmed != TrimStatus::done) {
-        one.error = *trimmed == TrimStatus::beyond_tail ? ErrorCode::offset_out_of_range
-                                                        : ErrorCode::unknown_topic_or_partition;
-      } else {
-        one.low_watermark = static_cast<std::int64_t>(std::max(start, facts->start));
-      }
-    }
-  }
-  co_return answer;
+  const auto one = [this](const std::string& topic, const auto& wanted) {
+    return trim_partition(topic, wanted);
+  };
+  return for_each_partition<kafka::DeleteRecordsAnswer>(std::move(request.topics), one);
 }
 
 }  // namespace drivers

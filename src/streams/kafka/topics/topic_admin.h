@@ -27,6 +27,8 @@ class TopicAdmin {
                                     stream::TopicSettings settings, kafka::TopicOutcome& outcome);
 
  private:
+  ports::Task<kafka::DeleteRecordsAnswer::Partition> trim_partition(
+      std::string topic, kafka::DeleteRecordsRequest::Partition wanted);
   ports::Task<void> create_one(kafka::CreateTopicsRequest::Topic topic, bool validate_only,
                                kafka::TopicOutcome& outcome);
   std::string obstacle(const std::string& topic, std::int32_t from, std::int32_t upto) const;

@@ -10,6 +10,20 @@ namespace {
 constexpr std::size_t kMostCollected = 64;
 constexpr std::size_t kFragments = 32;
 
+/// Tiny objects all count as equally large, because rewriting one costs less than its request.
+std::uint64_t merge_weight(std::uint64_t bytes, const CompactionLimits& limits) {
+  constexpr std::uint64_t kTinyFraction = 1'024;
+  return std::max(bytes, limits.small_bytes / kTinyFraction);
+}
+
+std::map<core::ObjectId, std::uint64_t> moved_bytes(const std::vector<StreamRewrite>& rewrites) {
+  std::map<core::ObjectId, std::uint64_t> moved;
+  for (const StreamRewrite& rewrite : rewrites) {
+    for (const Extent& extent : rewrite.from) moved[extent.object] += extent.bytes;
+  }
+  return moved;
+}
+
 }  // namespace
 
 void CompactionSearch::look(core::ObjectId id, const ObjectRow& row) {
@@ -22,8 +36,12 @@ void CompactionSearch::look(core::ObjectId id, const ObjectRow& row) {
 void CompactionSearch::look_at_small(core::ObjectId id, const Load& one) {
   if (is_window_full_ || one.extents > limits_.extents) return;
   const Load with{in_window_.bytes + one.bytes, in_window_.extents + one.extents};
-  is_window_full_ = !fits(with) && window_.size() >= enough();
+  is_window_full_ = !fits(with) && !newest_in_window().empty();
   if (is_window_full_) return;
+  if (stranded_.empty() && !window_.empty() &&
+      one.bytes > 2 * merge_weight(window_.back().second.bytes, limits_)) {
+    stranded_ = newest_in_window();
+  }
   window_.emplace_back(id, one);
   in_window_ = with;
   while (!fits(in_window_)) {
@@ -41,11 +59,30 @@ void CompactionSearch::look_at_hollow(core::ObjectId id, const Load& one) {
   if (!is_hollow_full_) hollow_.push_back(id);
 }
 
-std::vector<core::ObjectId> CompactionSearch::small_ones() const {
+/// Returns the longest end of the window that is worth a merge. The merged object gets the newest
+/// ID, so merging an end keeps the objects in the order of their records.
+std::vector<core::ObjectId> CompactionSearch::newest_in_window() const {
+  std::uint64_t total = 0;
+  std::uint64_t largest = 0;
+  std::size_t length = 0;
+  for (std::size_t count = 1; count <= window_.size(); ++count) {
+    const std::uint64_t weight =
+        merge_weight(window_[window_.size() - count].second.bytes, limits_);
+    total += weight;
+    largest = std::max(largest, weight);
+    // Half an object of tolerance, because sizes vary.
+    if (largest * (2 * enough() - 1) <= 2 * total) length = count;
+  }
   std::vector<core::ObjectId> chosen;
-  if (window_.size() < enough()) return chosen;
-  for (const auto& [id, load] : window_) chosen.push_back(id);
+  for (std::size_t i = window_.size() - length; i < window_.size(); ++i) {
+    chosen.push_back(window_[i].first);
+  }
   return chosen;
+}
+
+std::vector<core::ObjectId> CompactionSearch::small_ones() const {
+  std::vector<core::ObjectId> newest = newest_in_window();
+  return newest.empty() ? stranded_ : newest;
 }
 
 StreamRewrite plan_defragmentation(core::StreamId id, const StreamRow& row,
@@ -89,14 +126,22 @@ StreamRewrite plan_rewrite(core::StreamId id, const StreamRow& row,
 }
 
 std::size_t count_emptied(const View& view, const std::vector<StreamRewrite>& rewrites) {
-  std::map<core::ObjectId, std::uint64_t> moved;
-  for (const StreamRewrite& rewrite : rewrites) {
-    for (const Extent& extent : rewrite.from) moved[extent.object] += extent.bytes;
-  }
+  const std::map<core::ObjectId, std::uint64_t> moved = moved_bytes(rewrites);
   return static_cast<std::size_t>(std::count_if(moved.begin(), moved.end(), [&](const auto& one) {
     const ObjectRow* row = view.objects.find(one.first);
     return row != nullptr && row->live == one.second;
   }));
+}
+
+bool is_worth_merging(const View& view, const std::vector<StreamRewrite>& rewrites,
+                      const CompactionLimits& limits) {
+  std::uint64_t total = 0;
+  std::uint64_t largest = 0;
+  for (const auto& [object, bytes] : moved_bytes(rewrites)) {
+    total += merge_weight(bytes, limits);
+    largest = std::max(largest, merge_weight(bytes, limits));
+  }
+  return count_emptied(view, rewrites) >= 2 && 3 * largest <= 2 * total;
 }
 
 }  // namespace stream

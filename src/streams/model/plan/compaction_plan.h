@@ -32,7 +32,8 @@ class CompactionSearch {
 
   void look(core::ObjectId id, const ObjectRow& row);
 
-  /// To be merged: the oldest small ones in a row that are enough and fit together. Empty: none.
+  /// Returns consecutive small objects to merge, or none. They are at least `count`, and together
+  /// about `count` times as large as the largest, so a byte is rewritten once for each such factor.
   std::vector<core::ObjectId> small_ones() const;
   /// To be rewritten without their garbage, which is most of them: as many as fit together.
   std::vector<core::ObjectId> hollow_ones() const { return hollow_; }
@@ -46,6 +47,7 @@ class CompactionSearch {
     return load.bytes <= limits_.output_bytes && load.extents <= limits_.extents;
   }
   std::size_t enough() const { return std::max<std::size_t>(limits_.count, 2); }
+  std::vector<core::ObjectId> newest_in_window() const;
   void look_at_small(core::ObjectId id, const Load& one);
   void look_at_hollow(core::ObjectId id, const Load& one);
 
@@ -56,6 +58,7 @@ class CompactionSearch {
   std::deque<std::pair<core::ObjectId, Load>> window_;
   Load in_window_;
   bool is_window_full_ = false;
+  std::vector<core::ObjectId> stranded_;  // To be merged, but older than a much larger object.
   std::vector<core::ObjectId> hollow_;
   Load in_hollow_;
   bool is_hollow_full_ = false;
@@ -78,5 +81,9 @@ StreamRewrite plan_rewrite(core::StreamId id, const StreamRow& row,
 /// one run of each stream, so runs that others interrupt cannot all move: a merge that does not
 /// leave fewer objects behind would be repeated for ever.
 std::size_t count_emptied(const View& view, const std::vector<StreamRewrite>& rewrites);
+
+/// Whether the rewrites leave fewer objects, and do not mostly copy a single one.
+bool is_worth_merging(const View& view, const std::vector<StreamRewrite>& rewrites,
+                      const CompactionLimits& limits);
 
 }  // namespace stream

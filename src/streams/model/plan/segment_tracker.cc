@@ -3,6 +3,11 @@
 #include <utility>
 
 namespace stream {
+namespace {
+
+constexpr std::uint64_t kTrialBatches = 4'096;
+
+}  // namespace
 
 void SegmentTracker::note_batch(core::StreamId stream, std::uint64_t file, std::uint64_t sequence,
                                 std::uint64_t bytes) {
@@ -13,11 +18,14 @@ void SegmentTracker::note_batch(core::StreamId stream, std::uint64_t file, std::
     open_ = TrackedSegment{.file = file, .first_sequence = sequence};
     is_open_disqualified_ = false;
   }
-  if (open_->streams.size() == kMaxBatches) is_open_disqualified_ = true;
+  if (open_->streams.size() == kMaxStreams) is_open_disqualified_ = true;
   if (is_open_disqualified_) return;
   open_->end_sequence = sequence + 1;
   open_->bytes += bytes;
-  open_->streams.push_back(stream);
+  open_->batches += 1;
+  // Small batches cannot qualify, and must not pay for the set.
+  if (open_->batches >= kTrialBatches && !does_open_qualify()) is_open_disqualified_ = true;
+  open_->streams.insert(stream);
 }
 
 void SegmentTracker::note_copied(std::uint64_t sequence) {
@@ -39,7 +47,7 @@ std::optional<TrackedSegment> SegmentTracker::take_finished() {
 
 bool SegmentTracker::does_open_qualify() const {
   return open_ && !is_open_disqualified_ &&
-         open_->bytes >= limits_.least_average_batch * open_->streams.size();
+         open_->bytes >= limits_.least_average_batch * open_->batches;
 }
 
 }  // namespace stream

@@ -5,7 +5,7 @@
 #include <deque>
 #include <limits>
 #include <optional>
-#include <vector>
+#include <set>
 
 #include "base/core/ids.h"
 
@@ -17,14 +17,16 @@ struct TrackedSegment {
   std::uint64_t first_sequence = 0;  // Its batches are in the WAL records [first, end).
   std::uint64_t end_sequence = 0;
   std::uint64_t bytes = 0;
-  std::vector<core::StreamId> streams{};  // One element for each batch.
+  std::uint64_t batches = 0;
+  std::set<core::StreamId> streams{};
 };
 
 /// Decides which WAL segments become data objects as they are, instead of being copied.
 ///
-/// A segment qualifies if its batches are large on average, because each is read with a request of
-/// its own, and if none of them was copied to another object, because erasing a record must not
-/// leave a second copy. The uploader spares such a segment until it is finished.
+/// A segment qualifies if its batches are large on average, because each is a separate range of the
+/// file with an index entry of its own, and if none of them was copied to another object, because
+/// erasing a record must not leave a second copy. The uploader spares such a segment until it is
+/// finished.
 class SegmentTracker {
  public:
   struct Limits {
@@ -32,7 +34,7 @@ class SegmentTracker {
     std::uint64_t least_bytes = 0;  // Of the batches in a finished segment.
   };
   /// One commit lists all streams of a segment.
-  static constexpr std::size_t kMaxBatches = 4'096;
+  static constexpr std::size_t kMaxStreams = 4'096;
   static constexpr std::uint64_t kNoLimit = std::numeric_limits<std::uint64_t>::max();
 
   explicit SegmentTracker(const Limits& limits) : limits_(limits) {}

@@ -29,7 +29,8 @@ Task<void> ArchiveKeeper::run() {
     if (is_holder && done) done = co_await prune();
     if (is_holder && done) co_await keep_reserve();
     if (is_holder && done) co_await find_damage();
-    if (is_holder && done) done = co_await lengths_.update(ports_.proposer.view()->nodes);
+    if (is_holder && done)
+      done = co_await lengths_.update(ports_.proposer.view()->nodes, ports_.timers.now());
     if (!is_holder) lengths_.forget();
     co_await watch_generation();
     if (!done && !is_failing_) {
@@ -72,10 +73,14 @@ Task<void> ArchiveKeeper::find_damage() {
 /// An idle node of a surviving old primary would otherwise serve stale reads for ever.
 Task<void> ArchiveKeeper::watch_generation() {
   const core::Time now = ports_.timers.now();
-  if (!generation_checked_at_) generation_checked_at_ = now;
+  // Each round of the archive that succeeds has made the same check.
+  const bool has_checked = std::exchange(checks_, ports_.archive.generation_checks()) !=
+                           ports_.archive.generation_checks();
+  if (!generation_checked_at_ || has_checked) generation_checked_at_ = now;
   if (now - *generation_checked_at_ < options_.generation_interval) co_return;
   generation_checked_at_ = now;
   (void)co_await ports_.archive.archive_through(ports_.archive.tail().archived());
+  checks_ = ports_.archive.generation_checks();
 }
 
 Task<void> ArchiveKeeper::report() {

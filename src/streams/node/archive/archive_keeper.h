@@ -25,6 +25,8 @@ struct ArchiveOptions {
   std::size_t reserve_bytes = 256u << 10;
   /// The lease holder looks for lost archive objects this often.
   core::Time watch_interval = std::chrono::minutes(1);
+  /// Outdated length markers are deleted together, this often.
+  core::Time cleanup_interval{0};
 };
 
 /// The background work for the log archive. Every node reports in the log what it has archived. The
@@ -45,7 +47,7 @@ class ArchiveKeeper {
         life_(life),
         options_(options),
         watch_(ports_.store, options.watch_interval),
-        lengths_(ports_.store) {}
+        lengths_(ports_.store, options.cleanup_interval) {}
 
   /// Runs until it is cancelled.
   ports::Task<void> run();
@@ -67,6 +69,7 @@ class ArchiveKeeper {
   core::Index pruned_for_{};  // The snapshot whose predecessors were deleted.
   core::Time next_reserve_check_{0};
   std::optional<core::Time> generation_checked_at_;
+  std::uint64_t checks_ = 0;  // LogArchive::generation_checks() at the last look.
   bool is_failing_ = false;
 };
 

@@ -20,7 +20,7 @@ ports::Task<core::Result<stream::LengthMarkers>> list_length_markers(
   co_return markers;
 }
 
-ports::Task<core::Result<void>> LengthRecorder::update(cluster::Nodes nodes) {
+ports::Task<core::Result<void>> LengthRecorder::update(cluster::Nodes nodes, core::Time now) {
   const core::ClusterIdentity cluster = nodes.cluster.identity;
   // A failed write may have taken effect, so an early return leaves `stored_` unset.
   std::optional<stream::LengthMarkers> stored = std::exchange(stored_, std::nullopt);
@@ -37,9 +37,14 @@ ports::Task<core::Result<void>> LengthRecorder::update(cluster::Nodes nodes) {
     CO_TRY_VOID(co_await store_.put_if_absent(name, std::move(no_content)));
     stored->insert(marker);
   }
-  for (const stream::LengthMarker& marker : plan.remove) {
-    CO_TRY_VOID(co_await store_.remove(length_marker_name(cluster, marker)));
-    stored->erase(marker);
+  if (!plan.remove.empty() && now >= next_cleanup_) {
+    std::vector<std::string> names;
+    for (const stream::LengthMarker& marker : plan.remove) {
+      names.push_back(length_marker_name(cluster, marker));
+      stored->erase(marker);
+    }
+    CO_TRY_VOID(co_await store_.remove_all(std::move(names)));
+    next_cleanup_ = now + cleanup_interval_;
   }
   stored_ = std::move(stored);
   co_return core::Result<void>();

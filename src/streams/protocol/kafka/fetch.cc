@@ -17,27 +17,44 @@ FetchRequest::Partition read_partition(Reader& in, std::int16_t version) {
   return partition;
 }
 
-void read_forgotten(Reader& in, std::int16_t version) {
+FetchRequest::Topic read_topic_name(Reader& in, std::int16_t version) {
+  FetchRequest::Topic topic;
+  if (version >= 13) {
+    topic.id = in.uuid("topic id");
+  } else {
+    topic.name = std::string(in.string("topic name"));
+  }
+  return topic;
+}
+
+void read_forgotten(Reader& in, std::int16_t version, FetchRequest& request) {
   const std::size_t topics = in.array("forgotten topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) {
-    if (version >= 13) {
-      (void)in.uuid("forgotten topic id");
-    } else {
-      (void)in.string("forgotten topic");
-    }
+    FetchRequest::Topic& topic = request.forgotten.emplace_back(read_topic_name(in, version));
     const std::size_t partitions = in.array("forgotten partitions");
-    for (std::size_t j = 0; j < partitions && in.ok(); ++j) (void)in.i32("forgotten partition");
+    for (std::size_t j = 0; j < partitions && in.ok(); ++j) {
+      topic.partitions.push_back({.index = in.i32("forgotten partition")});
+    }
     in.end_struct();
   }
 }
+
+// Copying fewer bytes costs less than a part of their own.
+constexpr std::size_t kMinSharedRecords = 512;
 
 /// Collects text that is written, and records that are shared, in order.
 class Parts {
  public:
   explicit Parts(bool flexible) : writer(flexible) {}
   void share(std::vector<core::Bytes> bytes) {
-    cut();
-    for (core::Bytes& one : bytes) parts_.push_back(std::move(one));
+    for (core::Bytes& one : bytes) {
+      if (one.size() < kMinSharedRecords) {
+        writer.raw(one.view());
+        continue;
+      }
+      cut();
+      parts_.push_back(std::move(one));
+    }
   }
   std::vector<core::Bytes> finish() {
     cut();
@@ -101,17 +118,13 @@ core::Result<FetchRequest> read_fetch(std::string_view body, const RequestHeader
   request.max_bytes = in.i32("max bytes");
   request.is_committed = in.i8("isolation level") == 1;
   if (version >= 7) {
-    (void)in.i32("session id");
-    (void)in.i32("session epoch");
+    request.session_id = in.i32("session id");
+    request.session_epoch = in.i32("session epoch");
   }
+  request.has_topic_ids = version >= 13;
   const std::size_t topics = in.array("topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) {
-    FetchRequest::Topic topic;
-    if (version >= 13) {
-      topic.id = in.uuid("topic id");
-    } else {
-      topic.name = std::string(in.string("topic name"));
-    }
+    FetchRequest::Topic topic = read_topic_name(in, version);
     const std::size_t partitions = in.array("partitions");
     for (std::size_t j = 0; j < partitions && in.ok(); ++j) {
       topic.partitions.push_back(read_partition(in, version));
@@ -119,7 +132,7 @@ core::Result<FetchRequest> read_fetch(std::string_view body, const RequestHeader
     in.end_struct();
     request.topics.push_back(std::move(topic));
   }
-  if (version >= 7) read_forgotten(in, version);
+  if (version >= 7) read_forgotten(in, version, request);
   if (version >= 11) (void)in.string("rack id");
   in.end_struct();
   TRY_VOID(in.finish());
@@ -134,7 +147,7 @@ std::vector<core::Bytes> write_fetch(const RequestHeader& header, FetchAnswer an
   out.i32(0);
   if (version >= 7) {
     out.i16(static_cast<std::int16_t>(answer.error));
-    out.i32(0);  // No session.
+    out.i32(answer.session_id);
   }
   out.array(answer.topics.size());
   for (FetchAnswer::Topic& topic : answer.topics) {

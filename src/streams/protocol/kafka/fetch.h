@@ -28,7 +28,18 @@ struct FetchRequest {
   std::int32_t min_bytes = 0;
   std::int32_t max_bytes = 0x7fffffff;
   bool is_committed = false;  // No records of transactions that are not, or not yet, committed.
-  std::vector<Topic> topics;
+  std::vector<Topic> topics;  // In a session: only the new and the changed partitions.
+
+  static constexpr std::int32_t kNoSession = -1;
+  static constexpr std::int32_t kNewSession = 0;
+  std::int32_t session_id = 0;
+  std::int32_t session_epoch = kNoSession;  // Or kNewSession, or the request's number in it.
+  std::vector<Topic> forgotten{};           // These partitions leave the session.
+  bool has_topic_ids = false;
+
+  bool is_incremental() const {
+    return session_epoch != kNoSession && session_epoch != kNewSession;
+  }
 };
 core::Result<FetchRequest> read_fetch(std::string_view body, const RequestHeader& header);
 
@@ -58,10 +69,11 @@ struct FetchAnswer {
   ErrorCode error = ErrorCode::none;
   std::vector<Topic> topics;
   std::vector<Broker> leaders;
+  std::int32_t session_id = 0;  // 0: there is no session, or it has ended.
 };
 
-/// The whole answer, header included, as parts to be sent one after the other; records are shared
-/// and not copied. A session is never begun: every fetch names all that it wants.
+/// The whole answer, header included, as parts to be sent one after the other; only small
+/// batches are copied.
 std::vector<core::Bytes> write_fetch(const RequestHeader& header, FetchAnswer answer);
 
 }  // namespace kafka

@@ -111,6 +111,7 @@ class Writer {
   void nullable_bytes(const std::optional<std::string_view>& value);
   /// Only the length of so many bytes, which the caller sends after what is written so far.
   void bytes_length(std::size_t size);
+  void raw(std::string_view bytes) { out_ += bytes; }
   void array(std::size_t count);
   void null_array();
   /// No tagged fields.

@@ -138,6 +138,17 @@ TEST_F(S3FaultsTest, ASmallReadThatIsNotAnsweredIsAskedForOnceMore) {
   EXPECT_EQ(store_->counters().of(s3::RequestKind::get), 1u) << "the first one was never answered";
 }
 
+TEST_F(S3FaultsTest, AReadOfSeveralBlocksIsRepeatedIfNoContentArrives) {
+  const std::string blocks(4 << 20, 'b');
+  ASSERT_TRUE(put("a", blocks));
+  script(1, "GET", tests::silence());
+  const auto read = run(store_->get_range("a", 0, blocks.size()));
+  ASSERT_TRUE(read);
+  EXPECT_TRUE(read->view() == blocks);
+  EXPECT_EQ(store_->counters().retries, 1u);
+  EXPECT_EQ(store_->counters().failures, 0u) << "the first request must not reach its timeout";
+}
+
 TEST_F(S3FaultsTest, ANodeWithoutAServerIsUnavailableAndNothingHappened) {
   const auto nowhere = open(1, impatient(), timers_);
   const auto put = run(nowhere->put_if_absent("a", {}));

@@ -55,7 +55,7 @@ TEST(CompactionPlanTest, TheOldestSmallCommittedObjectsAreChosen) {
   add_object(view, 2, 100);  // Not small.
   add_object(view, 3, 10, 0, ObjectState::reserved);
   add_object(view, 4, 10, 0, ObjectState::doomed);
-  add_object(view, 5, 99);
+  add_object(view, 5, 12);
   add_object(view, 6, 10);
   EXPECT_EQ(small_ones(view, kMergeLimits), ids({1, 5, 6}));
 }
@@ -70,13 +70,31 @@ TEST(CompactionPlanTest, LargeOnesInFrontDoNotHoldUpThoseBehindThem) {
   View view;
   std::uint64_t id = 0;
   for (const std::uint64_t bytes : {99U, 99U, 99U, 10U, 10U}) add_object(view, ++id, bytes);
-  EXPECT_EQ(small_ones(view, kMergeLimits), ids({2, 3, 4, 5}));
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({}));
+  add_object(view, ++id, 10);
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({4, 5, 6}));
   View alternating;
   id = 0;
   const CompactionLimits narrow{.small_bytes = 100, .count = 3, .output_bytes = 120};
   for (const std::uint64_t bytes : {99U, 20U, 99U, 20U, 20U, 20U})
     add_object(alternating, ++id, bytes);
   EXPECT_EQ(small_ones(alternating, narrow), ids({4, 5, 6}));
+}
+
+TEST(CompactionPlanTest, AMergedObjectWaitsForOthersOfItsSize) {
+  View view;
+  std::uint64_t id = 0;
+  for (const std::uint64_t bytes : {30U, 10U, 10U, 10U}) add_object(view, ++id, bytes);
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({2, 3, 4}));
+  add_object(view, 5, 30);
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({1, 2, 3, 4, 5}));
+}
+
+TEST(CompactionPlanTest, SmallObjectsBeforeAMuchLargerOneAreMerged) {
+  View view;
+  std::uint64_t id = 0;
+  for (const std::uint64_t bytes : {5U, 5U, 5U, 90U}) add_object(view, ++id, bytes);
+  EXPECT_EQ(small_ones(view, kMergeLimits), ids({1, 2, 3}));
 }
 
 // One command replaces them all, and each node applies it in one go.
@@ -123,6 +141,9 @@ TEST(CompactionPlanTest, ObjectsThatKeepAnExtentAreNotEmptied) {
   rewrite.stream = StreamId{7};
   rewrite.from = {extent(1, 0, 5), extent(2, 5, 6), extent(3, 6, 7)};
   EXPECT_EQ(count_emptied(view, {rewrite}), 2u);
+  EXPECT_TRUE(is_worth_merging(view, {rewrite}, kMergeLimits));
+  rewrite.from[0].bytes = 100;
+  EXPECT_FALSE(is_worth_merging(view, {rewrite}, kMergeLimits)) << "it mostly copies one object";
 }
 
 TEST(CompactionPlanTest, ObjectsThatAreMostlyGarbageAreCollectedAsFarAsTheyFitTogether) {

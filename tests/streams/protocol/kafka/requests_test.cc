@@ -135,7 +135,8 @@ TEST(RequestsTest, AFetchAnswerSharesItsRecordsAndSaysHowLongTheyAre) {
   FetchAnswer::Partition partition;
   partition.index = 2;
   partition.high_watermark = 5;
-  partition.records = {core::Bytes(std::string("abc")), core::Bytes(std::string("de"))};
+  const core::Bytes large(std::string(1'024, 'a'));
+  partition.records = {large, core::Bytes(std::string("de"))};
   topic.partitions.push_back(std::move(partition));
   const auto parts = write_fetch(header, std::move(answer));
   ASSERT_EQ(parts.size(), 3u);
@@ -150,8 +151,9 @@ TEST(RequestsTest, AFetchAnswerSharesItsRecordsAndSaysHowLongTheyAre) {
             "0000000000000005"
             "0000000000000005"
             "ffffffff"
-            "00000005");
-  EXPECT_EQ(parts[1].view(), "abc");
+            "00000402");
+  EXPECT_EQ(parts[1].view().data(), large.view().data());
+  EXPECT_EQ(parts[1].size(), large.size());
   EXPECT_EQ(parts[2].view(), "de");
 }
 

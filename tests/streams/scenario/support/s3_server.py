@@ -67,7 +67,7 @@ class S3Server:
         return boto3.client(
             "s3", endpoint_url=self.endpoint, region_name="us-east-1",
             aws_access_key_id=ENV["AWS_ACCESS_KEY_ID"], aws_secret_access_key=ENV["AWS_SECRET_ACCESS_KEY"],
-            config=botocore.config.Config(s3={"addressing_style": "path"}))
+            config=botocore.config.Config(signature_version="s3v4", s3={"addressing_style": "path"}))
 
     def keys(self, bucket, prefix=""):
         pages = self.client().get_paginator("list_objects_v2").paginate(Bucket=bucket, Prefix=prefix)

@@ -11,7 +11,7 @@ class OutcomeReaderTest : public ReloadWorld {
  protected:
   OutcomeReaderTest() {
     node.options().engine.compact_count = 1'000;
-    node.options().engine.readahead_blocks = 0;
+    node.options().engine.reads.readahead_bytes = 0;
     restart();
   }
 

@@ -12,24 +12,23 @@
 #include "base/ports/concurrency.h"
 #include "base/ports/signal.h"
 
-namespace adapters {
+namespace ports {
 
 namespace detail {
 
 template <class T>
 struct Batch {
-  Batch(ports::asio::any_io_executor executor, std::size_t count,
-        std::function<ports::Task<T>(std::size_t)> one)
+  Batch(asio::any_io_executor executor, std::size_t count, std::function<Task<T>(std::size_t)> one)
       : start(std::move(one)), results(count), finished(std::move(executor)) {}
-  std::function<ports::Task<T>(std::size_t)> start;
+  std::function<Task<T>(std::size_t)> start;
   std::vector<std::optional<T>> results;
   std::size_t next = 0;
   std::size_t done = 0;
-  ports::Signal finished;
+  Signal finished;
 };
 
 template <class T>
-ports::Task<void> work_through(std::shared_ptr<Batch<T>> batch) {
+Task<void> work_through(std::shared_ptr<Batch<T>> batch) {
   while (batch->next < batch->results.size()) {
     const std::size_t mine = batch->next++;
     batch->results[mine] = co_await batch->start(mine);
@@ -43,13 +42,12 @@ ports::Task<void> work_through(std::shared_ptr<Batch<T>> batch) {
 /// Runs `one(0)` ... `one(count - 1)`, up to `width` of them at a time, and gives their results in
 /// order. What they refer to must outlive them, also if the caller is cancelled.
 template <class T>
-ports::Task<std::vector<T>> side_by_side(std::size_t count, std::size_t width,
-                                         std::function<ports::Task<T>(std::size_t)> one) {
-  namespace asio = ports::asio;
+Task<std::vector<T>> side_by_side(std::size_t count, std::size_t width,
+                                  std::function<Task<T>(std::size_t)> one) {
   const auto executor = co_await asio::this_coro::executor;
   const auto batch = std::make_shared<detail::Batch<T>>(executor, count, std::move(one));
   for (std::size_t i = 0; i < std::min(count, width); ++i) {
-    ports::spawn(executor, detail::work_through<T>(batch));
+    spawn(executor, detail::work_through<T>(batch));
   }
   while (batch->done < count) co_await batch->finished.wait();
   std::vector<T> results;
@@ -58,4 +56,4 @@ ports::Task<std::vector<T>> side_by_side(std::size_t count, std::size_t width,
   co_return results;
 }
 
-}  // namespace adapters
+}  // namespace ports
