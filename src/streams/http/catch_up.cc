@@ -105,15 +105,17 @@ unsigned respond(ports::HttpExchange& exchange, core::HttpResponse response) {
   return status;
 }
 
+unsigned refuse_overloaded(ports::HttpExchange& exchange) {
+  return respond(exchange,
+                 durable::answer_unavailable("this node is overloaded: too many responses are "
+                                             "waiting for slow clients to read them"));
+}
+
 }  // namespace
 
 ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchange, std::string name,
                                durable::ReadQuery query) {
-  if (thread.is_full()) {
-    co_return respond(exchange,
-                      durable::answer_unavailable("this node is overloaded: too many responses are "
-                                                  "waiting for slow clients to read them"));
-  }
+  if (thread.is_full()) co_return refuse_overloaded(exchange);
   const ServeOptions& options = thread.options;
   const std::size_t at_once = thread.read_size(query.accepts);
   const std::size_t most = options.max_answer > 0 ? options.max_answer : at_once;
@@ -131,12 +133,18 @@ ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchang
   if (reply->status != stream::ReadStatus::ok) {
     co_return respond(exchange, durable::answer_unreadable(*reply));
   }
+  // Reads that waited for the store together have all passed the first check.
+  if (thread.is_full()) co_return refuse_overloaded(exchange);
   // The response ends before abandoned records, so that the next request gets their error.
   const core::Offset until =
       std::min(reply->lost_from.value_or(reply->facts.tail), reply->facts.tail);
   if (!in_parts && reply->next < until) {
     Reading reading{std::move(name), reply->facts.id, reply->next, until, {}};
+    std::size_t bytes = 0;
+    for (const stream::BatchSlice& slice : reply->slices) bytes += slice.batches.size();
+    std::shared_ptr<const void> held = thread.hold(bytes);
     auto second = co_await read_on(thread, reading);
+    held.reset();
     if (second) {
       stream::ReadReply whole;
       whole.facts = reply->facts;

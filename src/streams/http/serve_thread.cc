@@ -18,11 +18,13 @@ void ServeThread::charge(std::vector<core::Bytes>& body) {
   std::size_t size = 0;
   for (const core::Bytes& part : body) size += part.size();
   metrics.body_bytes_out.add(size);
-  if (size < kSmall) return;
+  if (auto token = hold(size)) body.emplace_back(std::move(token), std::string_view());
+}
+
+std::shared_ptr<const void> ServeThread::hold(std::size_t size) {
+  if (size < kSmall) return nullptr;
   *outgoing_ += size;
-  std::shared_ptr<const void> token(nullptr,
-                                    [count = outgoing_, size](const void*) { *count -= size; });
-  body.emplace_back(std::move(token), std::string_view());
+  return {outgoing_.get(), [count = outgoing_, size](const void*) { *count -= size; }};
 }
 
 }  // namespace drivers

@@ -100,6 +100,9 @@ class ServeThread {
 
   /// Counts a large body until it is sent, by a part without bytes that knows when it is dropped.
   void charge(std::vector<core::Bytes>& body);
+  /// Counts `size` bytes for as long as the result exists. Returns null if they are too few to
+  /// count.
+  std::shared_ptr<const void> hold(std::size_t size);
 
   /// A place among the answers on their way that are coded as they go, each of which holds up to
   /// two megabytes. Who finds none sends as it is.

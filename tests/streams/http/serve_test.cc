@@ -162,6 +162,27 @@ TEST(ServeTest, ReadersThatDoNotReadCannotHoldAllMemory) {
   tests::wait_until([&] { return node.call("GET", kPath).starts_with("HTTP/1.1 200 "); });
 }
 
+TEST(ServeTest, ReadsThatWaitForTheStoreTogetherCannotHoldAllMemory) {
+  ServeOptions options;
+  options.max_outgoing = 2'000'000;
+  HttpNode node(options);
+  node.call("PUT", kPath, kText, std::string(9'000'000, 'x'));
+  std::vector<std::unique_ptr<RawClient>> stalled(6);
+  for (auto& client : stalled) {
+    client = std::make_unique<RawClient>(node.port);
+    client->say(HttpNode::request("DELETE", kPath + "-none"));
+    client->hear_response();
+  }
+  node.on_logic([&stalled] {  // No read can finish meanwhile.
+    for (auto& client : stalled) client->say(HttpNode::request("GET", kPath));
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  });
+  int served = 0;
+  for (auto& client : stalled)
+    served += client->hear_until("\r\n\r\n").starts_with("HTTP/1.1 200 ");
+  EXPECT_EQ(served, 2) << "one on each network thread";
+}
+
 TEST(ServeTest, ALongPollEndsWithTheNextAppend) {
   HttpNode node(with_timeout(std::chrono::seconds(60)));
   node.call("PUT", kPath, kText);

@@ -161,7 +161,7 @@ std::vector<FlagSpec> tuning_flags() {
       {"log-cache-bytes", "BYTES", "256MiB",
        "Memory for caching records that are not yet uploaded to the object store"},
       {"block-cache-bytes", "BYTES", "256MiB",
-       "Memory for caching blocks read from the object store"},
+       "Memory for blocks that are read from the object store, cached, or being sent"},
       {"upload-bytes", "BYTES", "16MiB",
        "Upload a data object when this many bytes of records are waiting"},
       {"upload-records", "N", "10000",
@@ -176,7 +176,8 @@ std::vector<FlagSpec> tuning_flags() {
        "Minimum time between WAL objects, in milliseconds unless it has a unit; higher values save "
        "requests but delay appends (default: "
        "50ms on s3://, otherwise 0)"},
-      {"compact-count", "N", "8", "Number of small data objects that triggers a merge"},
+      {"compact-count", "N", "8",
+       "Number of small data objects of similar size that triggers a merge"},
       {"sweep-interval-sec", "DURATION", "1s",
        "Time between checks for data objects to merge or delete"},
   };

@@ -52,11 +52,6 @@ drivers::EngineOptions engine_options(const ServeOptions& options, std::size_t b
   } else {
     engine.reads = drivers::ReadOptions::for_directory();
   }
-  if (const char* x = std::getenv("X_AHEAD")) engine.reads.readahead_bytes = std::stoul(x) << 10;
-  if (const char* x = std::getenv("X_KEEP")) engine.reads.keeps_read_blocks = std::stoul(x);
-  if (const char* x = std::getenv("X_REQ")) engine.reads.request_bytes = std::stoul(x) << 10;
-  if (const char* x = std::getenv("X_N")) engine.reads.max_requests = std::stoul(x);
-  if (const char* x = std::getenv("X_SEG")) engine.segment_batch_bytes = std::stoul(x) << 10;
   engine.log_cache_bytes = options.log_cache_bytes;
   engine.block_cache_bytes = options.block_cache_bytes;
   engine.upload_bytes = options.upload_bytes;

@@ -1,9 +1,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
 #include <utility>
 
+#include "base/drivers/slice.h"
 #include "streams/engine/audit/object_index.h"
+#include "streams/engine/storage/damaged_objects.h"
 #include "streams/model/object/data_object.h"
 #include "streams/node/fsck/checker.h"
 #include "streams/ports/store_claim.h"
@@ -14,10 +17,53 @@ using ports::Task;
 
 namespace {
 
+constexpr std::size_t kBytesPerSliceStep = 1'024;
+
 Finding damaged_object(const stream::DataObject& object, std::string rule,
                        std::vector<std::string> streams) {
   return Finding{true, "data object", stream::name_of(object), std::move(rule), std::move(streams)};
 }
+
+std::vector<StreamBlock> blocks_by_position(const stream::ObjectIndex& index) {
+  std::vector<StreamBlock> blocks;
+  for (const stream::ObjectStream& part : index.streams()) {
+    for (const stream::BlockInfo& block : index.blocks(part)) blocks.push_back({part.id, block});
+  }
+  std::ranges::sort(blocks, {}, [](const StreamBlock& one) { return one.info.position; });
+  return blocks;
+}
+
+/// Reads the blocks of an object, in ascending order, with few requests.
+class BlockWindow {
+ public:
+  BlockWindow(ports::ObjectStore& store, std::string name)
+      : store_(store), name_(std::move(name)) {}
+
+  Task<core::Result<core::Bytes>> read(stream::BlockInfo block) {
+    if (block.position + block.length > end_) {
+      const std::uint64_t length = std::max<std::uint64_t>(block.length, kWindowBytes);
+      auto bytes = co_await store_.get_range(name_, block.position, length);
+      if (!bytes && !is_damage(bytes.error())) co_return bytes;
+      bytes_ = bytes.value_or(core::Bytes());
+      start_ = block.position;
+      end_ = start_ + length;
+    }
+    if (block.position + block.length <= start_ + bytes_.size()) {
+      co_return bytes_.slice(block.position - start_, block.length);
+    }
+    // An unreadable sector must be reported only for its own block.
+    co_return co_await store_.get_range(name_, block.position, block.length);
+  }
+
+ private:
+  static constexpr std::uint64_t kWindowBytes = 4u << 20;
+
+  ports::ObjectStore& store_;
+  const std::string name_;
+  core::Bytes bytes_;
+  std::uint64_t start_ = 0;
+  std::uint64_t end_ = 0;
+};
 
 }  // namespace
 
@@ -81,38 +127,38 @@ Task<core::Result<void>> Checker::check_object(ports::ObjectStore& store, stream
   co_return co_await check_blocks(store, object, std::move(*index), std::move(runs));
 }
 
-/// One block in memory at a time.
 Task<core::Result<void>> Checker::check_blocks(ports::ObjectStore& store, stream::DataObject object,
                                                stream::ObjectIndex index,
                                                std::vector<ExpectedRun> runs) {
   const std::string name = stream::name_of(object);
-  for (const stream::ObjectStream& part : index.streams()) {
-    for (const stream::BlockInfo block : index.blocks(part)) {
-      const auto bytes = co_await store.get_range(name, block.position, block.length);
-      if (!bytes && !is_damage(bytes.error())) {
-        co_return tl::unexpected<core::Error>(bytes.error());
-      }
-      std::string rule;
-      if (!bytes) {
-        rule = bytes.error().context;
-      } else if (const auto sound = stream::check_block(object, block, bytes->view()); !sound) {
-        rule = sound.error().context;
-      } else {
-        rule = broken_batches(block, bytes->view());
-      }
-      sink_.counts().bytes += block.length;
-      if (rule.empty()) continue;
-      rule += fmt::format(", records {} to {}", block.base, block.end);
-      const auto live = std::ranges::find_if(runs, [&](const ExpectedRun& run) {
-        return run.stream == part.id && run.extent.base < block.end && block.base < run.extent.end;
-      });
-      if (live != runs.end()) {
-        sink_.add(damaged_object(object, rule, {live->name}));
-      } else {
-        note("data object", name,
-             fmt::format("{} of stream ID {}, which were deleted, moved or abandoned", rule,
-                         raw(part.id)));
-      }
+  const std::vector<StreamBlock> blocks = blocks_by_position(index);
+  BlockWindow window(store, name);
+  Slice slice(co_await ports::asio::this_coro::executor);
+  for (const StreamBlock& one : blocks) {
+    const stream::BlockInfo& block = one.info;
+    if (slice.is_full(1 + block.length / kBytesPerSliceStep)) co_await slice.pause();
+    const auto bytes = co_await window.read(block);
+    if (!bytes && !is_damage(bytes.error())) co_return tl::unexpected<core::Error>(bytes.error());
+    std::string rule;
+    if (!bytes) {
+      rule = bytes.error().context;
+    } else if (const auto sound = stream::check_block(object, block, bytes->view()); !sound) {
+      rule = sound.error().context;
+    } else {
+      rule = broken_batches(block, bytes->view());
+    }
+    sink_.counts().bytes += block.length;
+    if (rule.empty()) continue;
+    rule += fmt::format(", records {} to {}", block.base, block.end);
+    const auto live = std::ranges::find_if(runs, [&](const ExpectedRun& run) {
+      return run.stream == one.stream && run.extent.base < block.end && block.base < run.extent.end;
+    });
+    if (live != runs.end()) {
+      sink_.add(damaged_object(object, rule, {live->name}));
+    } else {
+      note("data object", name,
+           fmt::format("{} of stream ID {}, which were deleted, moved or abandoned", rule,
+                       raw(one.stream)));
     }
   }
   co_return core::Result<void>();

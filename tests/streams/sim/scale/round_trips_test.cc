@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "streams/node/fsck/checker.h"
 #include "tests/streams/sim/scale/wide_topic.h"
 
 // An operation on ten times the partitions needs no more round trips, and ten times the work.
@@ -61,13 +62,26 @@ void merge(WideTopic& wide) {
                                    seconds(60)));
 }
 
+void check_objects(WideTopic& wide) {
+  drivers::FindingSink sink([](const drivers::Finding& one) -> core::Result<void> {
+    EXPECT_FALSE(one.is_damage) << line_of(one);
+    return {};
+  });
+  SimLog link(wide.world, wide.log, wide.executor());
+  drivers::Checker checker(link, sink);
+  EXPECT_TRUE(wide.run(checker.check_log()));
+  EXPECT_TRUE(wide.run(checker.check_objects(wide.store)));
+  EXPECT_GT(sink.counts().bytes, kObjects * kRecordBytes * wide.indexes.size());
+}
+
 const std::map<std::string, std::function<void(WideTopic&)>> kOperations{
     {"Fetch", fetch_all},
     {"ListOffsets", list_offsets},
     {"DescribeProducers", describe_producers},
     {"DeleteRecords", delete_records},
     {"Transaction", transact},
-    {"Merge", merge}};
+    {"Merge", merge},
+    {"Fsck", check_objects}};
 
 struct Cost {
   std::int64_t round_trips = 0;
@@ -104,7 +118,7 @@ TEST_P(RoundTripsTest, DoNotGrowWithThePartitions) {
 
 INSTANTIATE_TEST_SUITE_P(Cold, RoundTripsTest,
                          ::testing::Values("Fetch", "ListOffsets", "DescribeProducers",
-                                           "DeleteRecords", "Transaction", "Merge"),
+                                           "DeleteRecords", "Transaction", "Merge", "Fsck"),
                          [](const auto& one) { return one.param; });
 
 TEST(ColdFetchTest, TakesTwoRoundTripsAndTwoReadsOfEachObject) {

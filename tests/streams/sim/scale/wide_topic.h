@@ -80,8 +80,10 @@ class WideTopic : public StreamNodeWorld {
     for (const auto& one : response.topics.at(0).partitions) EXPECT_EQ(one.error, ErrorCode::none);
   }
 
+  ports::asio::any_io_executor executor() { return world.executor(kNode); }
   drivers::Engine& engine() { return *node.engine(); }
 
+  using StreamNodeWorld::log;
   using StreamNodeWorld::node;
   using StreamNodeWorld::store;
   using StreamNodeWorld::view;
