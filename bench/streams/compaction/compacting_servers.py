@@ -159,6 +159,7 @@ log.dirs={self.logs}
 log.cleaner.dedupe.buffer.size={memory_mib << 20}
 log.cleaner.backoff.ms=50
 log.segment.delete.delay.ms=0
+offsets.topic.replication.factor=1
 """)
 
     def start(self) -> None:

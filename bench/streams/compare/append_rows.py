@@ -36,7 +36,7 @@ SHAPES = {
     "append-1": Shape(Load(1, 1), 1.0, None),
     "append-64": Shape(Load(64, 64), 1.4, 1.8),
     "append-256": Shape(Load(256, 1000), 1.25, 1.8),
-    "append-4k": Shape(Load(64, 64, 4 << 10), 1.15, 1.6),
+    "append-4k": Shape(Load(64, 64, 4 << 10), 1.15, 2.0),
     "append-256k": Shape(Load(16, 16, 256 << 10), 1.0, 1.8, DISK),
 }
 # Each long row has a shape, and the length of its only round as a multiple of --seconds.

@@ -83,6 +83,7 @@ def cat(server):
 
 def recovery_of(options, mib):
     # Uploads are held back, so that everything appended is still only in the write-ahead log.
+    # Larger records would turn full segments into data objects.
     server = Clouduler(options.dir, *options.hold_uploads)
     path, last = server.path("last"), b"the last record"
     kept = server.dir.parent / "kept"
@@ -90,8 +91,8 @@ def recovery_of(options, mib):
     try:
         server.start()
         for i in range(16):
-            run_load("fill", port=server.port, path=server.path(f"wal-{i}"), record_bytes=10_000,
-                     records=(mib << 20) // 16 // 10_000, connections=16)
+            run_load("fill", port=server.port, path=server.path(f"wal-{i}"), record_bytes=3_000,
+                     records=(mib << 20) // 16 // 3_000, connections=16)
         request(server.port, "PUT", path, headers={"Content-Type": "text/plain"})
         request(server.port, "POST", path, last, {"Content-Type": "text/plain"})
         server.kill()

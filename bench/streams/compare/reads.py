@@ -69,7 +69,7 @@ def catch_up(options):
             assert returned.digest() == appended, f"{server.name} did not return the appended bytes"
         samples = alternate([ours, theirs], options.rounds, measure, warm_up=False)
     what = f"catch-up read of {STREAM_MIB:,} MiB with curl, records of 1 MiB"
-    return [against_rust("read", what, "MiB/s", samples, None, 1.0)]
+    return [against_rust("read", what, "MiB/s", samples, 0.85, 1.0)]
 
 
 def fan_out(options):

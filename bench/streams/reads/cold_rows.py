@@ -1,6 +1,7 @@
 """The rows in which one node reads from a distant bucket."""
 import asyncio
 import concurrent.futures
+import os
 import pathlib
 import re
 import socket
@@ -9,12 +10,13 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable
+from typing import Any
 
 from bare_load import FETCH, Topic  # type: ignore[import-not-found]
-from clients import Connection, path_of  # type: ignore[import-not-found]
-from far_bucket import READ_SEC  # type: ignore[import-not-found]
+from clients import Connection, path_of
+from far_bucket import READ_SEC
 from far_node import LIMIT_REQUESTS, FarNode
-from places import Places  # type: ignore[import-not-found]
+from places import Places
 from read_clients import TIMEOUT_SEC, TOPIC, Writer, consume, cpu_seconds, report
 
 GIB = 1 << 30
@@ -87,40 +89,51 @@ async def append_p99_ms(port: int, seconds: float) -> float:
     times: list[float] = []
 
     async def append(path: str) -> None:
-        connection, end = Connection(port), time.monotonic() + seconds
+        connection: Any = Connection(port)  # type: ignore[no-untyped-call]
+        end = time.monotonic() + seconds
         await connection.call("PUT", path)
         while (began := time.monotonic()) < end:
             if (status := await connection.call("POST", path, b"x" * RECORD_BYTES)) != 204:
                 raise SystemExit(f"an append returned {status}")
             times.append(time.monotonic() - began)
             await asyncio.sleep(0.02)
-    await asyncio.gather(*(append(path_of(f"appends-{number}")) for number in range(16)))
+    await asyncio.gather(*(append(path_of(f"appends-{number}")) for number in range(16)))  # type: ignore[no-untyped-call]
     return 1000 * sorted(times)[len(times) * 99 // 100]
 
 
-def read_until(far: FarNode, done: threading.Event) -> None:
+def repeat_until(done: threading.Event, work: Callable[[], object]) -> None:
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # This thread and its children.
     while not done.is_set():
-        read_with_http(far)
+        work()
+
+
+def append_p99_beside(far: FarNode, work: Callable[[], object]) -> float:
+    done = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        reader = pool.submit(repeat_until, done, work)
+        try:
+            p99 = asyncio.run(append_p99_ms(far.node.port, 5))
+        finally:
+            done.set()
+        reader.result()
+    return p99
 
 
 def appends_beside_reader(folder: pathlib.Path, rounds: int) -> None:
     """The WAL has a bucket of its own, because the reader saturates the model's process. The data is four times the cache."""
-    wal_bucket = Places("far-s3", folder / "wal-bucket")
+    wal_bucket: Any = Places("far-s3", folder / "wal-bucket")  # type: ignore[no-untyped-call]
     try:
-        with FarNode(folder, 1) as far, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        with FarNode(folder, 1) as far:
             far.fill(GIB)
+            # The bucket and the reader stand for other machines, so they get only the CPU time that the node leaves.
+            for process in (far.places.proxy, far.places.server.process):
+                subprocess.run(["chrt", "--all-tasks", "--idle", "--pid", "0", str(process.pid)], check=True)
             for name, wal in (("a local disk", far.node.flags["wal"]), ("far-s3", wal_bucket.flags()["storage"])):
                 far.restart_cold(wal=wal, upload_interval_sec=5)
                 alone, beside = [], []
                 for _ in range(rounds):
                     alone.append(asyncio.run(append_p99_ms(far.node.port, 5)))
-                    done = threading.Event()
-                    reader = pool.submit(read_until, far, done)
-                    try:
-                        beside.append(asyncio.run(append_p99_ms(far.node.port, 5)))
-                    finally:
-                        done.set()
-                    reader.result()
+                    beside.append(append_p99_beside(far, lambda: read_with_http(far)))
                 report(f"append p99 with the WAL on {name}, ms", alone)
                 report("  beside a cold reader, ms", beside)
                 report("  ratio", [b / a for a, b in zip(alone, beside, strict=True)], "required 2, target 1.2")
@@ -128,8 +141,8 @@ def appends_beside_reader(folder: pathlib.Path, rounds: int) -> None:
         wal_bucket.stop()
 
 
-async def read_slowly(port: int, request: bytes) -> None:
-    """Reads nothing for some seconds, and then the start of the response."""
+async def read_slowly(port: int, request: bytes) -> bool:
+    """Reads nothing for some seconds, and then the start of the response. Returns false if the node has no memory for it."""
     connection = socket.socket()
     connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1400)  # Loopback's segments would make the send buffers huge.
@@ -141,13 +154,17 @@ async def read_slowly(port: int, request: bytes) -> None:
         await asyncio.sleep(8)
         received = 0
         while received < 10_000:
-            if not (part := await loop.sock_recv(connection, 4096)) or part.startswith(b"HTTP/1.1 5"):
+            part = await loop.sock_recv(connection, 4096)
+            if part.startswith(b"HTTP/1.1 503"):
+                return False
+            if not part or part.startswith(b"HTTP/1.1 5"):
                 raise SystemExit(f"a slow reader received no records: {part[:300]!r}")
             received += len(part)
+    return True
 
 
-async def read_all_slowly(port: int, requests: list[bytes]) -> None:
-    await asyncio.gather(*(read_slowly(port, request) for request in requests))
+async def read_all_slowly(port: int, requests: list[bytes]) -> int:
+    return sum(await asyncio.gather(*(read_slowly(port, request) for request in requests)))
 
 
 def memory(folder: pathlib.Path, _: int) -> None:
@@ -157,11 +174,13 @@ def memory(folder: pathlib.Path, _: int) -> None:
     with FarNode(folder, 1000) as far:
         far.fill(GIB)
         topic, limits = Topic(far.port, TOPIC, 1), struct.pack(">iiiib", -1, 500, 1, 50 << 20, 0)
-        loads = {"HTTP": (far.node.port, [f"GET {path_of(TOPIC)}/{n}?offset=-1 HTTP/1.1\r\nHost: x\r\n\r\n".encode() for n in range(1000)]),
+        path = path_of(TOPIC)  # type: ignore[no-untyped-call]
+        loads = {"HTTP": (far.node.port, [f"GET {path}/{n}?offset=-1 HTTP/1.1\r\nHost: x\r\n\r\n".encode() for n in range(1000)]),
                  "Kafka": (far.port, [topic.frame(FETCH, limits, [struct.pack(">iqi", n, 0, 1 << 20)]) for n in range(1000)])}
         far.merge()
         for name, (port, requests) in loads.items():
             far.restart_cold()
             idle = mib("VmRSS")
-            asyncio.run(read_all_slowly(port, requests))
+            served = asyncio.run(read_all_slowly(port, requests))
             report(f"memory for 1,000 slow cold {name} readers, MiB", [mib("VmHWM") - idle], "the two cache flags allow 512")
+            report("  readers that were not refused", [served])

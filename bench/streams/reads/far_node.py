@@ -9,7 +9,7 @@ from typing import Any
 
 from bare_load import BATCH_RECORDS, Topic  # type: ignore[import-not-found]
 from conftest import Node, free_port, wait_for  # type: ignore[import-not-found]
-from places import Places  # type: ignore[import-not-found]
+from places import Places
 from read_clients import TIMEOUT_SEC, TOPIC, create_topic
 
 LIMIT_REQUESTS = 32
@@ -19,7 +19,8 @@ NO_MERGES = {"sweep_interval_sec": 3600}
 
 class FarNode:
     def __init__(self, folder: pathlib.Path, partitions: int) -> None:
-        self.places = Places("far-s3", folder)
+        places: Any = Places("far-s3", folder)  # type: ignore[no-untyped-call]
+        self.places = places
         self.partitions, self.records, self.port = partitions, 0, free_port()
         self.address = f"127.0.0.1:{self.port}"
         self.node = Node(folder / "node", no_kafka=None, kafka_listen=self.address, wal=f"file://{folder}/wal", upload_interval_sec=1,

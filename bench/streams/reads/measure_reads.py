@@ -1,6 +1,6 @@
 """Measures reads from a distant bucket, and the cost of many partitions.
 
-    ./dev bench reads                # all rows, about 10 minutes
+    ./dev bench reads                # all rows, about 12 minutes
     ./dev bench reads catch-up       # some of them
 
 docs/internals/performance.md describes the methods.

@@ -4,11 +4,12 @@ import pathlib
 import tempfile
 import time
 from collections.abc import Callable
+from typing import Any
 
 from conftest import free_port, wait_for  # type: ignore[import-not-found]
-from kafka import KafkaProducer  # type: ignore[import-untyped]
+from kafka import KafkaProducer  # type: ignore[attr-defined]
 from read_clients import TIMEOUT_SEC, TOPIC, Writer, consume, create_topic, report
-from takeover import TIMES, MeasuredCluster  # type: ignore[import-not-found]
+from takeover import TIMES, MeasuredCluster
 
 PARTITIONS = 1000
 UPLOADS = 6
@@ -22,7 +23,7 @@ def seconds_of(work: Callable[[], object], began: float) -> float:
 
 def measure(folder: pathlib.Path) -> list[float]:
     """Returns the seconds until each of CLIENTS has progressed in every partition, and those of a later write with librdkafka."""
-    cluster = MeasuredCluster(folder, "far-s3")
+    cluster: Any = MeasuredCluster(folder, "far-s3")  # type: ignore[no-untyped-call]
     addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
     flags = {"no_kafka": None, "upload_interval_sec": 1, "upload_bytes": None, "upload_records": None}
     try:

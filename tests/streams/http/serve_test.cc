@@ -167,15 +167,19 @@ TEST(ServeTest, ReadsThatWaitForTheStoreTogetherCannotHoldAllMemory) {
   options.max_outgoing = 2'000'000;
   HttpNode node(options);
   node.call("PUT", kPath, kText, std::string(9'000'000, 'x'));
-  std::vector<std::unique_ptr<RawClient>> stalled(6);
-  for (auto& client : stalled) {
+  std::vector<std::unique_ptr<RawClient>> clients(8);
+  const auto stalled = std::span(clients).first(6);
+  for (auto& client : clients) {
     client = std::make_unique<RawClient>(node.port);
     client->say(HttpNode::request("DELETE", kPath + "-none"));
     client->hear_response();
   }
-  node.on_logic([&stalled] {  // No read can finish meanwhile.
+  node.on_logic([&] {  // No read can finish meanwhile.
     for (auto& client : stalled) client->say(HttpNode::request("GET", kPath));
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    for (auto& later : std::span(clients).last(2)) {  // Both threads have seen the reads by now.
+      later->say(HttpNode::request("OPTIONS", kPath));
+      later->hear_until("\r\n\r\n");
+    }
   });
   int served = 0;
   for (auto& client : stalled)

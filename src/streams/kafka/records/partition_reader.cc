@@ -110,6 +110,30 @@ void fence_if_stale(const stream::View& view, const std::string& topic, std::int
   fetched = std::move(fenced);
 }
 
+ErrorCode error_of_status(stream::ReadStatus status) {
+  switch (status) {
+    case stream::ReadStatus::ok: break;
+    // OFFSET_OUT_OF_RANGE would reset consumers past intact records.
+    case stream::ReadStatus::lost: return ErrorCode::corrupt_message;
+    case stream::ReadStatus::trimmed:
+    case stream::ReadStatus::beyond_tail: return ErrorCode::offset_out_of_range;
+    case stream::ReadStatus::not_found:
+    case stream::ReadStatus::deleted: return ErrorCode::unknown_topic_or_partition;
+  }
+  return ErrorCode::none;
+}
+
+stream::ReadRequest read_request_of(const std::string& name, std::int64_t offset, std::size_t room,
+                                    core::WallMs now) {
+  stream::ReadRequest request;
+  request.name = name;
+  request.from = stream::ReadStart::offset;
+  request.offset = static_cast<core::Offset>(std::max<std::int64_t>(offset, 0));
+  request.max_bytes = room;
+  request.at_ms = now;
+  return request;
+}
+
 }  // namespace
 
 void limit_fetched(Fetched& fetched, std::size_t room) {
@@ -163,12 +187,8 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
     co_return told;
   }
   if (partition.row->transfer) co_await waits_.await_transfer(partition.id);
-  stream::ReadRequest request;
-  request.name = partition.row->name;
-  request.from = stream::ReadStart::offset;
-  request.offset = static_cast<core::Offset>(std::max<std::int64_t>(wanted.offset, 0));
-  request.max_bytes = room;
-  request.at_ms = engine_.timers().wall_now();
+  stream::ReadRequest request =
+      read_request_of(partition.row->name, wanted.offset, room, engine_.timers().wall_now());
   const auto fail = [&](const core::Error& error) {
     const bool is_damage = error.code == core::Errc::corrupt;
     told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(error);
@@ -196,17 +216,10 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
   }
   told.high_watermark = static_cast<std::int64_t>(read->facts.tail);
   told.log_start = static_cast<std::int64_t>(read->facts.start);
-  switch (read->status) {
-    case stream::ReadStatus::ok: break;
-    case stream::ReadStatus::lost:  // OFFSET_OUT_OF_RANGE would reset consumers past intact
-                                    // records.
-      fail({core::Errc::corrupt,
-            "the records were abandoned; continue at offset " + std::to_string(read->next)});
-      break;
-    case stream::ReadStatus::trimmed:
-    case stream::ReadStatus::beyond_tail: told.error = ErrorCode::offset_out_of_range; break;
-    case stream::ReadStatus::not_found:
-    case stream::ReadStatus::deleted: told.error = ErrorCode::unknown_topic_or_partition; break;
+  told.error = error_of_status(read->status);
+  if (read->status == stream::ReadStatus::lost) {
+    fail({core::Errc::corrupt,
+          "the records were abandoned; continue at offset " + std::to_string(read->next)});
   }
   if (wanted.offset < 0) told.error = ErrorCode::offset_out_of_range;
   if (told.error != ErrorCode::none) co_return told;
