@@ -178,8 +178,7 @@ ports::Task<Fetched> PartitionReader::read(Engine::Confirmation confirmed, std::
 ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, std::string topic,
                                                 kafka::FetchRequest::Partition wanted,
                                                 std::size_t room, bool is_committed) {
-  Fetched told;
-  told.index = wanted.index;
+  Fetched told{.index = wanted.index};
   const stream::ViewPtr now = engine_.view();
   const stream::Partition partition = stream::partition_of(*now, topic, wanted.index);
   if (partition.row == nullptr) {
@@ -194,21 +193,16 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
     told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(error);
     told.leader = other_leader(*engine_.view(), engine_.life().node, topic, wanted.index);
     if (is_damage) note_damage(partition.row->name, wanted.offset, error);
+    return told;
   };
   core::Offset decided = 0;
   if (is_committed) {
     const auto end = co_await engine_.transactions().decided_end(request.name);
-    if (!end) {
-      fail(end.error());
-      co_return told;
-    }
+    if (!end) co_return fail(end.error());
     decided = *end;
   }
   auto read = co_await engine_.read_with(confirmed, std::move(request));
-  if (!read) {
-    fail(read.error());
-    co_return told;
-  }
+  if (!read) co_return fail(read.error());
   // Key compaction may have removed records before `decided` because of records after it.
   if (is_committed && read->status == stream::ReadStatus::ok && decided < read->facts.tail &&
       read->facts.revision != stream::cleaner_row(*partition.row).revision) {
@@ -232,10 +226,7 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
   }
   const core::Offset own_from = partition.row->fork ? partition.row->fork->offset : 0;
   const auto taken = take_slices(*read, own_from, told.records);
-  if (!taken) {
-    fail({core::Errc::corrupt, taken.error().context});
-    co_return told;
-  }
+  if (!taken) co_return fail({core::Errc::corrupt, taken.error().context});
   stream::drop_gaps(told.records);
   // A fork point or a failed read ended the reply in a gap. Some clients advance only by records.
   const auto end = static_cast<std::int64_t>(*taken);
