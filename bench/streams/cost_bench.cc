@@ -1,4 +1,4 @@
-// What three stream nodes ask of their bucket, in simulated time.
+// Counts the S3 requests of three stream nodes, in simulated time.
 
 #include <benchmark/benchmark.h>
 

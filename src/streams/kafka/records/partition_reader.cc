@@ -41,9 +41,8 @@ core::Result<core::Bytes> whole_batches(const stream::BatchSlice& slice) {
   return core::Bytes(std::string(all.substr(first, last - first)) + cut);
 }
 
-/// What a fork inherits was written at its parent's epochs, which may be higher than its own. In a
-/// partition epochs never go back: consumers take that for lost records. So to them it is all of
-/// epoch 0, and the fork's own first record is the first of the next one.
+/// Inherited records have the parent's epochs, which may be higher than the fork's. Consumers treat
+/// a decreasing epoch as data loss, so these records are sent with epoch 0.
 core::Bytes as_inherited(const core::Bytes& batches) {
   std::string copy(batches.view());
   for (std::size_t at = 0; at < copy.size();) {
@@ -220,8 +219,8 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
   const auto inherited = stream::inherited_until(*now, *partition.row, read->start);
   if (is_committed) {
     told.decided_end = static_cast<std::int64_t>(std::min(decided, read->facts.tail));
-    // What was open at a fork point never ends: an answer that went on behind it would have the
-    // producer's next marker there, or no end of it, stand for what came before.
+    // A transaction that was open at the fork point never ends. The response stops there, so that
+    // the client does not apply the producer's next marker to it.
     durable::cut_reply(*read, std::min(decided, inherited.value_or(decided)));
   }
   const core::Offset own_from = partition.row->fork ? partition.row->fork->offset : 0;
@@ -259,7 +258,7 @@ ports::Task<void> PartitionReader::tell_aborted(OutcomeReader::Run run, Fetched&
   }
 }
 
-/// A consumer hears of damage by a code alone; the log has the place and the reason, once for each.
+/// A consumer receives only an error code, so this logs the cause once for each stream and offset.
 void PartitionReader::note_damage(const std::string& stream, std::int64_t offset,
                                   const core::Error& error) {
   constexpr std::size_t kMostNoted = 1'000;
