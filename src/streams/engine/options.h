@@ -58,6 +58,8 @@ struct EngineOptions {
   /// How often the store is searched for objects that nothing refers to: a request may arrive there
   /// long after its sender gave it up.
   std::chrono::milliseconds orphan_interval{600'000};
+  /// Removed records leave the data objects and WALs within this time.
+  core::Time erase_within = std::chrono::hours(24);
   /// Other nodes write to the command log too: what this node's view lacks may be there.
   bool is_log_shared = false;
   /// After so long without a heartbeat in the log, others may have taken over: reads then ask the

@@ -48,6 +48,9 @@ std::vector<FlagSpec> storage_flags() {
        "WAL location: file://DIR, chain+file://DIR (a directory shared by all nodes), s3://... or "
        "postgres://...; change it only after a clean shutdown (default: the --storage bucket, or "
        "wal in --data-dir)"},
+      {"erase-within", "DURATION", "24h",
+       "Time within which deleted, trimmed and expired records leave the data objects and WALs; at "
+       "least 1s, and the same on all nodes"},
   };
 }
 

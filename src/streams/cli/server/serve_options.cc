@@ -257,6 +257,7 @@ core::Result<void> parse_compaction(const Flags& flags, ServeOptions& options) {
     return flags.refuse("compaction-rate", "must be at least 64KiB per second, or 0 for no limit");
   }
   TRY(options.compaction_interval, flags.seconds("compaction-interval", 10ms));
+  TRY(options.erase_within, flags.seconds("erase-within", 1s));
   return {};
 }
 

@@ -100,6 +100,7 @@ struct ServeOptions {
   std::size_t compaction_memory_bytes = 0;  // See drivers::CleanerOptions for these three.
   std::uint64_t compaction_bytes_per_s = 0;
   core::Time compaction_interval{};
+  core::Time erase_within{};
   std::string phase_file;                                // Empty: none.
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads, or pretends to.
   std::string log_level;                                 // trace, debug, info, warn or error.

@@ -69,6 +69,7 @@ drivers::EngineOptions engine_options(const ServeOptions& options, std::size_t b
   engine.cleaner.memory_bytes = options.compaction_memory_bytes;
   engine.cleaner.bytes_per_s = options.compaction_bytes_per_s;
   engine.cleaner.interval = options.compaction_interval;
+  engine.erase_within = options.erase_within;
   return engine;
 }
 
