@@ -8,6 +8,7 @@
 #include "base/cluster/heartbeat_clock.h"
 #include "sim/base/draw.h"
 #include "sim/streams/check_history.h"
+#include "sim/streams/erasure_check.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/state/check_view.h"
@@ -293,7 +294,7 @@ std::string ClusterRun::unrest() {
     if (row.config.ttl_s) return fmt::format("{} is not expired", row.name);
     if (!view->nodes.is_live(row.owner)) return row.name + " has no live owner";
   }
-  return {};
+  return find_unerased(*view, store_, cluster_.node(0).process().options().engine);
 }
 
 void ClusterRun::check_views() {

@@ -16,6 +16,7 @@ void draw_engine(core::Random& random, drivers::EngineOptions& engine) {
   if (variant == 0) engine.reads = drivers::ReadOptions::for_directory();
   if (variant == 1) engine.reads = {.request_bytes = 2'000, .gap_bytes = 200, .max_requests = 2};
   if (variant == 2) engine.cleanup_interval = seconds(1);
+  if (variant != 0) engine.erase_within = seconds(4);
   engine.upload_bytes = 500u << random.below(8);
   engine.upload_interval = milliseconds(100 + random.below(1500));
   engine.object_bytes = random.chance(30) ? 3000 : 60'000;

@@ -7,6 +7,7 @@
 #include "sim/base/draw.h"
 #include "sim/streams/check_history.h"
 #include "sim/streams/draw_engine.h"
+#include "sim/streams/erasure_check.h"
 #include "streams/engine/storage/block_reader.h"
 #include "streams/model/state/check_view.h"
 
@@ -292,7 +293,7 @@ std::string StreamRun::unrest() {
     if (left > 0) return fmt::format("{} WAL records of epoch {} are kept", left, raw(epoch));
   }
   if (wals_.count(life) > 0) return "WAL records of this life are kept";
-  return {};
+  return find_unerased(*view, store_, node_.options().engine);
 }
 
 void StreamRun::check_view() {

@@ -90,7 +90,8 @@ std::vector<CommandSpec> all_commands() {
   for (const auto list :
        {stream_commands, topic_commands, group_commands, token_commands, admin_commands})
     add(list());
-  add({produce_command(), consume_command(), abandon_wal_command()});
+  add({produce_command(), consume_command(), admin_retention_command(), admin_erase_command(),
+       abandon_wal_command()});
   add(stream_backup_commands());
   add({fsck_command(), bench_command(), verify_command(), daemon_command(), init_command(),
        join_command(), mark_drive_command(), emergency_command(), restore_command(),

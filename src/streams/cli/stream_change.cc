@@ -5,6 +5,7 @@
 #include "base/cli/client/stream_client.h"
 #include "base/cli/tell.h"
 #include "base/core/encoding/duration.h"
+#include "streams/cli/retention_flags.h"
 #include "streams/cli/stream_commands.h"
 
 namespace app {
@@ -96,6 +97,14 @@ core::Result<StreamChange> stream_creation(const Invocation& invocation) {
         flags.count("fork-sub-offset", 0, std::numeric_limits<std::int64_t>::max()));
     change.headers.emplace_back("Stream-Fork-Sub-Offset", std::to_string(sub));
   }
+  TRY(const stream::Retention retention, retention_from(flags));
+  const auto add_limit = [&change](const char* header, std::optional<std::int64_t> limit,
+                                   int unit) {
+    if (!limit) return;
+    change.headers.emplace_back(header, *limit < 0 ? "unlimited" : std::to_string(*limit / unit));
+  };
+  add_limit("Stream-Retention-Seconds", retention.max_age_ms, 1'000);
+  add_limit("Stream-Retention-Bytes", retention.max_bytes, 1);
   TRY(const bool closed, flags.on("closed"));
   if (closed) change.headers.emplace_back("Stream-Closed", "true");
   return change;
@@ -154,7 +163,7 @@ CommandSpec stream_create_command() {
       .path = "stream create",
       .summary = "Create a stream",
       .arguments = {"NAME"},
-      .flags = with_endpoint({
+      .flags = with_endpoint(with_retention_flags({
           {"content-type", "TYPE", "text/plain",
            "Content type of the stream; application/json preserves message boundaries"},
           {"ttl", "DURATION", "",
@@ -168,7 +177,7 @@ CommandSpec stream_create_command() {
           {"fork-sub-offset", "N", "",
            "Number of bytes or JSON messages to include from the append after --fork-offset"},
           {"closed", "", "", "Create the stream closed, so that it accepts no appends"},
-      }),
+      })),
       .examples =
           "  # Create a JSON stream\n"
           "  clouduler stream create orders --content-type application/json\n"

@@ -31,6 +31,8 @@ CommandSpec stream_trim_command();
 // The parts of the other lists.
 CommandSpec topic_compact_command();
 CommandSpec abandon_objects_command();
+CommandSpec admin_retention_command();
+CommandSpec admin_erase_command();
 CommandSpec recover_command();
 CommandSpec admin_backup_command();
 CommandSpec admin_backups_command();

@@ -17,9 +17,13 @@ struct Fact {
 };
 
 constexpr Fact kFacts[] = {
-    {"Content-Type", "content-type"},    {"Stream-Next-Offset", "next-offset"},
-    {"Stream-Closed", "closed"},         {"Stream-TTL", "ttl"},
+    {"Content-Type", "content-type"},
+    {"Stream-Next-Offset", "next-offset"},
+    {"Stream-Closed", "closed"},
+    {"Stream-TTL", "ttl"},
     {"Stream-Expires-At", "expires-at"},
+    {"Stream-Retention-Seconds", "max-age-sec"},
+    {"Stream-Retention-Bytes", "max-bytes"},
 };
 
 ports::Task<int> run_head(ports::asio::any_io_executor executor, Endpoints endpoints,

@@ -1,9 +1,11 @@
 #include "streams/engine/engine.h"
 
+#include <optional>
 #include <utility>
 
 #include "base/ports/concurrency.h"
 #include "streams/engine/cleaner/cleaner.h"
+#include "streams/engine/erasure/wal_eraser.h"
 #include "streams/engine/lifecycle/caretaker.h"
 #include "streams/engine/lifecycle/recovery.h"
 #include "streams/engine/lifecycle/stream_creator.h"
@@ -11,6 +13,7 @@
 #include "streams/engine/lifecycle/wal_opener.h"
 #include "streams/engine/read/batch_search.h"
 #include "streams/engine/read/stream_reader.h"
+#include "streams/engine/read/time_search.h"
 #include "streams/engine/upload/uploader.h"
 #include "streams/model/plan/adoption_plan.h"
 
@@ -87,6 +90,7 @@ struct Engine::Parts {
   StreamAdmin admin{context, finder, queue, reader, uploader};
   StreamTransactions transactions{context, finder, opener, queue};
   EngineStatus status{context, queue, uploader.trimmer()};
+  std::optional<TimeSearch> times;  // Needs the engine, so the first read by time creates it.
 };
 
 Engine::Engine(EnginePorts ports, core::Life life, const EngineOptions& options, EngineHooks hooks)
@@ -149,7 +153,26 @@ ports::Task<core::Result<stream::AppendReply>> Engine::append_in_line(
 }
 
 ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest request) {
+  if (request.from == stream::ReadStart::since) return read_since(std::move(request));
   return parts_->reader.read(std::nullopt, std::move(request));
+}
+
+ports::Task<core::Result<stream::ReadReply>> Engine::read_since(stream::ReadRequest request) {
+  const auto known = co_await facts(request.name);
+  if (!known && known.error().code != core::Errc::not_found)
+    co_return tl::unexpected(known.error());
+  const auto time = static_cast<core::WallMs>(request.offset);
+  request.from = stream::ReadStart::now;  // If the stream is gone, the read reports that.
+  if (known && !known->deleted) {
+    if (!parts_->times) parts_->times.emplace(*this);
+    CO_TRY(const auto found, co_await parts_->times->first_since(request.name, *known, time));
+    request.from = stream::ReadStart::offset;
+    request.offset = found ? found->offset : known->tail;
+  }
+  CO_TRY(stream::ReadReply reply, co_await read(request));
+  if (reply.status != stream::ReadStatus::trimmed) co_return reply;
+  request.from = stream::ReadStart::beginning;
+  co_return co_await read(std::move(request));
 }
 
 ports::Task<core::Result<stream::StreamFacts>> Engine::facts(std::string name) {
@@ -216,6 +239,11 @@ const EngineStatus& Engine::status() const {
 ports::Task<void> Engine::run_cleaner() {
   Cleaner cleaner(*this, parts_->uploader);
   co_await cleaner.run();
+}
+
+ports::Task<void> Engine::run_wal_eraser() {
+  WalEraser eraser(context(), parts_->queue, parts_->uploader);
+  co_await eraser.run();
 }
 
 /// No stream expires while the clocks of the nodes differ (rule P16). A use that a slow clock has

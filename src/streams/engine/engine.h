@@ -82,6 +82,8 @@ class Engine final : public StreamService, public LocalNode {
 
   /// Runs key compaction until it is cancelled.
   ports::Task<void> run_cleaner();
+  /// Takes part in erasure rounds until it is cancelled.
+  ports::Task<void> run_wal_eraser();
   /// Call with every new view. Compares this node's clock with those of the other nodes.
   void observe(const stream::View& view);
   /// Call when the command log has accepted a heartbeat that was sent at `sent`.
@@ -96,6 +98,7 @@ class Engine final : public StreamService, public LocalNode {
 
  private:
   struct Parts;
+  ports::Task<core::Result<stream::ReadReply>> read_since(stream::ReadRequest request);
   explicit Engine(std::unique_ptr<Parts> parts);
 
   std::unique_ptr<Parts> parts_;

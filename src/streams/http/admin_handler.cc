@@ -42,6 +42,15 @@ const Router<AdminParts>& admin_router() {
          renew_within_ms:int, pending_nodes:[int], uploads:int, snapshot_parts?:int,
          snapshot_bytes?:int, streams?:int, objects?:int, object_bytes?:int,
          truncated_streams?:[int]})"},
+      {"Retention", "{max_age_ms?:int, max_bytes?:int}"},
+      {"RetentionDefaults", R"({available:bool, revision:int, topics:Retention,
+         prefixes:[{prefix:str, max_age_ms?:int, max_bytes?:int}]})"},
+      {"RetentionChange", R"({revision:int, changed_streams:int, shortened_streams:int,
+         deleted_records:int, deleted_bytes:int, streams:[{stream:str, max_age_ms?:int,
+         max_bytes?:int, deleted_records:int, deleted_bytes:int}], next:int|null})"},
+      {"ErasureStatus", R"({available:bool, round:int, finished_round:int, pending:bool,
+         oldest_pending_ms:int, waiting_for:[str], spared:[{kind:str, name:str, detail:str}],
+         unlisted_spared:int})"},
       {"TopicCompaction", R"({topic:str, compaction:'on'|'off'|'not_enabled', stored_bytes:int,
          backlog_bytes:int, requested:bool, min_lag_ms:int, applied_index?:int,
          partitions?:[{partition:int, owner:int, start_offset:int, fork_offset:int,
@@ -50,8 +59,8 @@ const Router<AdminParts>& admin_router() {
     {{"", {{http::kOptions, "{rest...}", http::kPublic, http::kNoBody, admin_preflight}}},
      status_section(), change_section(),
      token_routes<AdminParts>("/admin/tokens", "/admin/tokens/{name...}"),
-     balance_section(), compaction_section(), backup_section(), repair_section(),
-     abandon_section(), fallback_section()});
+     balance_section(), compaction_section(), retention_section(), erasure_section(),
+     backup_section(), repair_section(), abandon_section(), fallback_section()});
   // clang-format on
   return kRouter;
 }

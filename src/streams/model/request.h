@@ -90,6 +90,7 @@ enum class CreateStatus : std::uint8_t {
   fork_offset_trimmed,  // Before the source's first record.
   bad_sub_offset,       // Overshoots the next append, or there is none.
   invalid_body,         // See CreateRequest::invalid_body.
+  needs_upgrade,        // The cluster's format level is too low; see CreateReply::reason.
 };
 
 struct ForkRequest {
@@ -108,6 +109,7 @@ struct CreateRequest {
   FramedBatch content;
   std::string invalid_body;  // Why the content is no good; judged only if the stream is made.
   core::WallMs at_ms = 0;
+  Retention retention{};
 };
 
 struct CreateReply {
@@ -115,7 +117,7 @@ struct CreateReply {
   std::string content_type;
   core::Offset next_offset = 0;
   bool closed = false;
-  std::string reason{};  // Of invalid_body.
+  std::string reason{};  // Of invalid_body and needs_upgrade.
 };
 
 /// What one may know of a stream without reading it.
@@ -131,9 +133,16 @@ struct StreamFacts {
   std::uint64_t revision = 0;
   core::Offset compacted_end = 0;
   std::uint64_t timeline = 0;  // See timeline_of().
+  Retention retention{};       // The limits that apply. Only StreamService::facts() sets them.
 };
 
-enum class ReadStart : std::uint8_t { offset, beginning, now };
+enum class ReadStart : std::uint8_t {
+  offset,
+  beginning,
+  now,
+  last,   // The request's `offset` is a number of offsets before the tail.
+  since,  // The request's `offset` is a time in milliseconds: the first record that is as new.
+};
 
 struct ReadRequest {
   std::string name;

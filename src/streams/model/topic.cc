@@ -54,6 +54,11 @@ bool is_kafka_internal(std::string_view topic) {
          std::end(kKafkaInternal);
 }
 
+bool is_internal_stream(std::string_view name) {
+  const std::string_view top = name.substr(0, name.find('/'));
+  return std::ranges::find(kReserved, top) != std::end(kReserved) || is_kafka_internal(top);
+}
+
 std::string partition_name(std::string_view topic, std::int32_t index) {
   return std::string(topic) + "/" + std::to_string(index);
 }

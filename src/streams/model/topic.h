@@ -33,6 +33,9 @@ bool is_topic_name(std::string_view name);
 /// topic is never auto-created: a tool that probes for it would take the empty topic for Kafka's.
 bool is_kafka_internal(std::string_view topic);
 
+/// Whether the stream belongs to the server, or to a topic that is_kafka_internal().
+bool is_internal_stream(std::string_view name);
+
 /// The stream that a new partition is.
 std::string partition_name(std::string_view topic, std::int32_t index);
 

@@ -86,6 +86,7 @@ ports::Task<core::Result<void>> Node::start() {
   loops_.spawn(run_archive_keeper());
   loops_.spawn(run_retention());
   loops_.spawn(engine_->run_cleaner());
+  loops_.spawn(engine_->run_wal_eraser());
   loops_.spawn(run_markers());
   loops_.spawn(run_transaction_timeouts());
   if (ports_.lease == nullptr) co_return core::Result<void>{};

@@ -67,6 +67,10 @@ class Wal {
   /// Records with a sequence below `first_needed` are no longer needed. Space comes back by
   /// segment, when it can.
   virtual Task<core::Result<void>> trim(std::uint64_t first_needed) = 0;
+
+  /// Makes later records begin a new segment, so that `trim` can delete all earlier ones. A backend
+  /// that stores each record by itself has nothing to do. full, unavailable: it may be retried.
+  virtual Task<core::Result<void>> end_segment() { co_return core::Result<void>{}; }
 };
 
 /// All write-ahead logs of a node or a cluster: opens a new one, finds and takes over ended ones.

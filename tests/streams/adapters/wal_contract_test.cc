@@ -230,6 +230,22 @@ TEST_P(WalContract, AllMayBeTrimmedAndTheLogGoesOn) {
   EXPECT_EQ(user_.content(kOne, 40), "40:last");
 }
 
+TEST_P(WalContract, EndingASegmentLetsTrimsDeleteEveryEarlierRecord) {
+  const auto wal = user_.create(kOne);
+  ASSERT_TRUE(user_.run(wal->end_segment()));
+  ASSERT_TRUE(user_.append(*wal, "private"));
+  ASSERT_TRUE(user_.run(wal->end_segment()));
+  ASSERT_TRUE(user_.run(wal->end_segment()));
+  ASSERT_TRUE(user_.run(wal->trim(1)));
+  EXPECT_EQ(user_.append(*wal, "later")->sequence, 1u);
+  ASSERT_TRUE(user_.run(wal->trim(1)));
+  ASSERT_TRUE(user_.run(store().take_over(kOne)));
+  const auto records = user_.replay(kOne);
+  ASSERT_TRUE(records) << records.error().context;
+  ASSERT_EQ(records->size(), 1u);
+  EXPECT_EQ(records->front().payload.view(), "later");
+}
+
 TEST_P(WalContract, TrimmedAndReplayedRecordsAddUpToTheLength) {
   const auto wal = user_.create(kOne);
   for (int i = 0; i < 40; ++i) {

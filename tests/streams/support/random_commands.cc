@@ -48,6 +48,7 @@ class Proposer {
       if (!live.empty())
         return stream::AbandonRecords{life(), stream::whole_losses(live.begin()->second)};
     }
+    if (random_.chance(4)) return retention_or_erasure();
     switch (random_.below(38)) {
       case 32: return begin_producer();
       case 33:
@@ -99,6 +100,30 @@ class Proposer {
   std::uint32_t small(std::uint64_t n) { return static_cast<std::uint32_t>(random_.below(n)); }
   core::WallMs time() { return static_cast<core::WallMs>(random_.below(100'000)); }
   NodeId node() { return NodeId{small(3) + 1}; }
+
+  stream::Retention retention() {
+    stream::Retention drawn;
+    if (random_.chance(60)) drawn.max_age_ms = time() - 1;
+    if (random_.chance(60)) drawn.max_bytes = std::int64_t{small(20)} - 2;
+    return drawn;
+  }
+
+  Command retention_or_erasure() {
+    const Life by = life();
+    const std::uint64_t round = view_.erasure.round + small(2);
+    switch (random_.below(8)) {
+      case 0: return stream::SetRetentionDefault{by, std::nullopt, retention()};
+      case 1: return stream::SetRetentionDefault{by, std::string(small(2), 's'), retention()};
+      case 2: return stream::SetRetention{by, stream(), retention()};
+      case 3:
+        return stream::ApplyRetentionDefaults{
+            by, view_.retention_defaults.revision + small(2), {stream(), stream()}};
+      case 4: return stream::ScheduleErasure{by, time()};
+      case 5: return stream::BeginErasure{by, time()};
+      case 6: return stream::ReportErasedWal{by, round};
+      default: return stream::FinishErasure{by, round};
+    }
+  }
 
   Command open() {
     const core::StreamId id = stream();

@@ -19,6 +19,7 @@ class FileWal final : public ports::Wal {
   std::size_t max_in_flight() const override { return 1; }
   ports::Task<core::Result<ports::WalRecord>> append(std::vector<core::Bytes> parts) override;
   ports::Task<core::Result<void>> trim(std::uint64_t first_needed) override;
+  ports::Task<core::Result<void>> end_segment() override;
 
  private:
   std::shared_ptr<WalThread> thread_;

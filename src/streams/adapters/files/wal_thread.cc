@@ -40,9 +40,17 @@ WalThread::~WalThread() {
 }
 
 void WalThread::append(std::vector<core::Bytes> parts, Done done) {
+  enqueue(Job{std::move(parts), std::move(done)});
+}
+
+void WalThread::end_segment(Done done) {
+  enqueue(Job{.parts = {}, .done = std::move(done), .ends_segment = true});
+}
+
+void WalThread::enqueue(Job job) {
   {
     const std::lock_guard lock(mutex_);
-    jobs_.push_back(Job{std::move(parts), std::move(done)});
+    jobs_.push_back(std::move(job));
   }
   wake_.notify_one();
 }
@@ -97,15 +105,21 @@ void WalThread::run() {
     auto result = is_refused
                       ? core::Result<ports::WalRecord>(core::fail(
                             core::Errc::fenced, fmt::format("WAL {} was taken over", directory_)))
-                      : write(job.parts);
+                      : carry_out(job);
     lock.lock();
-    if (result) ranges_.back().end = result->sequence + 1;
+    ranges_.back().end = next_sequence_;
     is_writing_ = false;
     lock.unlock();
     job.done(std::move(result));
     idle_.notify_all();
     lock.lock();
   }
+}
+
+core::Result<ports::WalRecord> WalThread::carry_out(const Job& job) {
+  if (!job.ends_segment) return write(job.parts);
+  if (ranges().back().first < next_sequence_) TRY_VOID(rotate(0));
+  return ports::WalRecord{};
 }
 
 /// One step, short enough for an append to wait for; false if there is nothing to do.

@@ -38,6 +38,9 @@ class WalThread {
 
   void append(std::vector<core::Bytes> parts, Done done);
 
+  /// Continues in a new segment, unless the present one is empty. `done` gets an empty record.
+  void end_segment(Done done);
+
   /// After this returns, nothing is appended.
   void fence();
 
@@ -49,8 +52,11 @@ class WalThread {
   struct Job {
     std::vector<core::Bytes> parts;
     Done done;
+    bool ends_segment = false;
   };
 
+  void enqueue(Job job);
+  core::Result<ports::WalRecord> carry_out(const Job& job);
   std::vector<SegmentRange> ranges();
   void run();
   bool do_idle_work();

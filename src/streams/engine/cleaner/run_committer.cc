@@ -8,6 +8,7 @@
 #include "base/core/check.h"
 #include "streams/engine/lifecycle/producer_load.h"
 #include "streams/engine/storage/object_writer.h"
+#include "streams/model/erasure/removed_records.h"
 
 namespace drivers {
 namespace {
@@ -112,8 +113,14 @@ ports::Task<core::Result<stream::BuiltObject>> RunCommitter::build(stream::DataO
 
   const auto builder = std::make_shared<stream::ObjectBuilder>(object);
   builder->begin();
-  ports::Worker::Work work = [builder, id = id_, batches = std::move(batches)] {
-    return builder->append(id, batches);
+  ports::Worker::Work work =
+      [builder, id = id_, batches = std::move(batches),
+       removed = stream::ranges_to_erase(*context_.view(), id_)]() -> core::Result<void> {
+    for (const core::Bytes& some : batches) {
+      TRY(const core::Bytes remaining, stream::erase_records(some, removed));
+      TRY_VOID(builder->append(id, {remaining}));
+    }
+    return {};
   };
   CO_TRY_VOID(co_await io_.compute(std::move(work)));
   builder->end(id_, epoch, producers);

@@ -13,6 +13,7 @@
 #include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/model/archive/merge_sources.h"
 #include "streams/model/backup/backup_rules.h"
+#include "streams/model/erasure/erasure_plan.h"
 #include "streams/model/state/rollback_audit.h"
 
 namespace drivers {
@@ -56,6 +57,19 @@ ports::Task<void> Caretaker::pass() {
   if (!compacted) context_.log_line("compaction failed: " + compacted.error().context);
   co_await remove_doomed();
   co_await remove_orphans();
+  co_await advance_erasure();
+}
+
+ports::Task<void> Caretaker::advance_erasure() {
+  const std::uint64_t round = compactor_.erasures().round();
+  const auto within_ms = static_cast<core::WallMs>(core::ms_of(context_.options.erase_within));
+  std::optional<stream::Command> command =
+      stream::plan_erasure(*context_.view(), context_.life, within_ms, context_.now_ms());
+  if (!command && round == searched_round_) {
+    const bool is_complete = co_await compactor_.erasures().is_round_complete();
+    if (is_complete) command = stream::FinishErasure{context_.life, round};
+  }
+  if (command) (void)co_await context_.ports.proposer.propose(*command);
 }
 
 /// Removals whose answer was lost: those that happened are carried on here.
@@ -207,11 +221,12 @@ ports::Task<void> Caretaker::remove_doomed() {
     doomed.push_back({context_.cluster(), row.life, id});
     bytes += row.bytes;
   }
-  const bool is_little = doomed.size() < kObjectsPerPass && bytes < context_.options.object_bytes;
+  const bool may_wait = doomed.size() < kObjectsPerPass && bytes < context_.options.object_bytes &&
+                        !view->erasure.is_running();
   const core::Time now = context_.ports.timers.now();
-  const bool has_wrapped = next_doomed_ == core::ObjectId{};
+  const bool is_from_first = next_doomed_ == core::ObjectId{};
   next_doomed_ = at == std::default_sentinel ? core::ObjectId{} : (*at).key;
-  if (doomed.empty() || (is_little && has_wrapped && now < next_removal_)) co_return;
+  if (doomed.empty() || (may_wait && is_from_first && now < next_removal_)) co_return;
   const auto archived = co_await context_.ports.archive.before_deleting_doomed();
   if (!archived && archived.error().code != core::Errc::full) co_return;
   if (!archived) {
@@ -228,13 +243,16 @@ ports::Task<void> Caretaker::remove_doomed() {
 
 /// Objects that arrived in the store after their ids had been forgotten.
 ports::Task<void> Caretaker::remove_orphans() {
-  if (context_.ports.timers.now() < next_search_) co_return;
+  const std::uint64_t round = compactor_.erasures().round();
+  const bool is_due_for_erasure = round != 0 && round != searched_round_;
+  if (context_.ports.timers.now() < next_search_ && !is_due_for_erasure) co_return;
   next_search_ = context_.ports.timers.now() + context_.options.orphan_interval;
   const auto listed = co_await context_.ports.store.list(stream::data_prefix(context_.cluster()));
   if (!listed) co_return;
   // What another node reserved before the listing must be in the view.
   if (context_.options.is_log_shared && !co_await context_.ports.proposer.sync()) co_return;
   const stream::ViewPtr view = context_.view();
+  bool are_all_gone = true;
   for (const ports::ObjectInfo& info : *listed) {
     if (slice_.is_full()) co_await slice_.pause();
     const auto object = stream::data_object_of(context_.cluster(), info.name);
@@ -248,8 +266,10 @@ ports::Task<void> Caretaker::remove_orphans() {
     if (!may_delete) continue;
     const auto archived = co_await context_.ports.archive.before_deleting();
     if (!archived) co_return;
-    (void)co_await remove_object(info.name);
+    const bool is_gone = co_await remove_object(info.name);
+    are_all_gone = are_all_gone && is_gone;
   }
+  if (are_all_gone) searched_round_ = round;
 }
 
 }  // namespace drivers

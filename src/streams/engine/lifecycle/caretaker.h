@@ -40,6 +40,7 @@ class Caretaker {
   void doubt_clock();
   ports::Task<void> give_up_reservations();
   ports::Task<void> remove_orphans();
+  ports::Task<void> advance_erasure();
   void settle_doubts();
   core::Index oldest_in_use(const stream::View& view) const;
   ports::Task<void> remove_doomed();
@@ -55,6 +56,7 @@ class Caretaker {
   core::StreamId next_unwatched_{1};  // Streams from here on are not watched for expiry yet.
   core::ObjectId next_doomed_{};      // They go round: what cannot be removed holds up no other.
   core::WallMs doubted_ = 0;          // A jump of the clock that was logged.
+  std::uint64_t searched_round_ = 0;  // The erasure round of the last search for orphans.
   core::Time next_failure_line_{0};
   core::Time next_removal_{0};
   bool is_running_ = false;

@@ -7,7 +7,9 @@
 #include "streams/engine/read/batch_search.h"
 #include "streams/engine/upload/uploader.h"
 #include "streams/model/content_type.h"
+#include "streams/model/features.h"
 #include "streams/model/record/plain_batch.h"
+#include "streams/model/retention/retention_rules.h"
 
 namespace drivers {
 namespace {
@@ -56,6 +58,8 @@ bool is_same_config(const stream::CreateRequest& request, const stream::StreamRo
   if (!is_fork || has_lifetime(asked)) {
     if (asked.ttl_s != row.config.ttl_s || asked.expires_at != row.config.expires_at) return false;
   }
+  if (!request.retention.empty() && request.retention != stream::retention_of(row).own)
+    return false;
   if (!is_fork) return true;
   const core::StreamId* source = view.names.find(request.fork->source);
   if (source == nullptr || *source != row.fork->parent) return false;
@@ -98,6 +102,14 @@ core::Result<stream::FramedBatch> with_prefix(const std::string& prefix,
 ports::Task<core::Result<stream::CreateReply>> StreamCreator::create(
     stream::CreateRequest request) {
   if (context_.is_stopping) co_return shutting_down();
+  if (!request.retention.empty()) {
+    const auto able = context_.view()->nodes.cluster.require(stream::feature::kStreamRetention);
+    if (!able) {
+      stream::CreateReply refusal = create_refusal(stream::CreateStatus::needs_upgrade);
+      refusal.reason = able.error().context;
+      co_return refusal;
+    }
+  }
   const std::string name = request.name;
   while (creations_.names.contains(name)) co_await creations_.ended.wait();
   creations_.names.insert(name);
@@ -144,6 +156,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
     command.life = context_.life;
     command.name = request.name;
     command.config = request.config;
+    command.retention = request.retention;
     command.at_ms = context_.now_ms();
     stream::FramedBatch content = request.content;
     if (request.fork) {

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/check.h"
 #include "base/drivers/slice.h"
 #include "streams/engine/read/batch_search.h"
 #include "streams/model/loss/lost_records.h"
+#include "streams/model/retention/retention_rules.h"
 #include "streams/protocol/http/target.h"
 
 namespace drivers {
@@ -19,12 +21,23 @@ bool was_compacted_since(const stream::View& view, const stream::StreamFacts& fa
   return row != nullptr && row->cleaner && row->cleaner->revision != facts.revision;
 }
 
+/// Whether an erasure round can have left a gap at `offset`, which must not pass for no records.
+bool may_be_erased(const stream::View& view, core::StreamId id, core::Offset offset) {
+  const stream::StreamRow* row = view.find(id);
+  return view.erasure.round > 0 && (row == nullptr || row->deleted || row->start > offset);
+}
+
 /// Sets the start offset of the reply, and its status if that offset is out of range.
 void place_reading(const stream::ReadRequest& request, stream::ReadReply& reply) {
   switch (request.from) {
     case stream::ReadStart::beginning: reply.start = reply.facts.start; break;
     case stream::ReadStart::now: reply.start = reply.facts.tail; break;
     case stream::ReadStart::offset: reply.start = request.offset; break;
+    case stream::ReadStart::last:
+      reply.start =
+          reply.facts.tail - std::min(request.offset, reply.facts.tail - reply.facts.start);
+      break;
+    case stream::ReadStart::since: CHECK(false);  // Engine::read() resolves it.
   }
   reply.next = reply.start;
   if (reply.start < reply.facts.start) reply.status = stream::ReadStatus::trimmed;
@@ -91,6 +104,7 @@ ports::Task<core::Result<stream::ReadReply>> StreamReader::read(
     }
     // The ETag and the outcomes of transactions need records of exactly the revision in `facts`.
     if (was_compacted_since(*context_.view(), reply.facts)) continue;
+    if (may_be_erased(*context_.view(), id, reply.start)) continue;
     reply.slices = std::move(*slices);
     context_.stats.read_slices += reply.slices.size();
     if (!reply.slices.empty()) reply.next = reply.slices.back().end;
@@ -104,7 +118,8 @@ ports::Task<core::Result<stream::StreamFacts>> StreamReader::facts(
   if (!confirmed && !queue_.is_fresh()) CO_TRY_VOID(co_await queue_.prove());
   CO_TRY(const std::optional<FoundStream> found, co_await finder_.look_up(name));
   if (!found) co_return core::fail(core::Errc::not_found, "no stream named " + name);
-  const stream::StreamFacts facts = stream_facts(context_, *found);
+  stream::StreamFacts facts = stream_facts(context_, *found);
+  facts.retention = stream::effective_retention(*found->view, *found->row);
   if (!facts.damaged) co_return facts;
   co_return core::fail(core::Errc::corrupt, *context_.active.find(found->id)->damage);
 }

@@ -9,6 +9,7 @@
 #include "streams/engine/audit/object_inspection.h"
 #include "streams/engine/storage/object_writer.h"
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/erasure/removed_records.h"
 #include "streams/model/features.h"
 #include "streams/model/loss/object_damage.h"
 #include "streams/model/object/whole_object.h"
@@ -55,8 +56,12 @@ stream::RepairTarget make_repair_target(const stream::View& view, core::ObjectId
                               .ranges = stream::affected_ranges(view, damage.losses)};
   for (const stream::ExtentLoss& loss : damage.losses) {
     const stream::StreamRow& row = *view.find(loss.stream);
+    stream::RemovedRanges removed = stream::removed_ranges(view, loss.stream);
+    if (view.erasure.round == 0 || !stream::overlaps(removed, loss.from.base, loss.from.end)) {
+      removed.clear();
+    }
     target.extents.push_back({loss.stream, row.name, row.created_ms, row.epochs, loss.from,
-                              stream::cleaner_row(row).revision});
+                              stream::cleaner_row(row).revision, std::move(removed)});
   }
   return target;
 }

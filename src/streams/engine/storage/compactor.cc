@@ -10,6 +10,7 @@
 #include "streams/engine/storage/damage_watch.h"
 #include "streams/engine/storage/object_writer.h"
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/erasure/removed_records.h"
 
 namespace drivers {
 namespace {
@@ -216,12 +217,14 @@ ports::Task<core::Result<Compactor::Sources>> Compactor::read_sources(
 ports::Task<core::Result<void>> Compactor::copy(const stream::StreamRewrite& rewrite,
                                                 Sources& sources, stream::ObjectBuilder& builder) {
   const core::StreamId id = rewrite.stream;
+  const stream::RemovedRanges removed = stream::ranges_to_erase(*context_.view(), id);
   builder.begin();
   for (std::size_t& at = sources.next;
        at < sources.blocks.size() && sources.blocks[at].block.stream == id; ++at) {
     const stream::BatchTimes times = co_await times_.of(sources.blocks[at].object);
     const core::Bytes block = std::move(sources.contents[at]);
-    CO_TRY_VOID(builder.append(id, {block}, times));
+    CO_TRY(const core::Bytes remaining, stream::erase_records(block, removed));
+    CO_TRY_VOID(builder.append(id, {remaining}, times));
     if (slice_.is_full(kStepsPerRead + block.size() / kBytesPerStep)) co_await slice_.pause();
   }
   const stream::ObjectStream* part = sources.indexes[rewrite.from.back().object]->find(id);

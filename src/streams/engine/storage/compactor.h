@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/drivers/slice.h"
-#include "streams/engine/cleaner/erasure_search.h"
 #include "streams/engine/context.h"
+#include "streams/engine/erasure/erasure_search.h"
 #include "streams/engine/storage/object_times.h"
 #include "streams/model/object/builder.h"
 #include "streams/model/plan/compaction_plan.h"
@@ -22,9 +22,11 @@ class Compactor {
   explicit Compactor(EngineContext& context)
       : context_(context), slice_(context.ports.executor), times_(context), erasures_(context) {}
 
-  /// Rewrites some objects that hold records which key compaction removed, and merges about one
+  /// Rewrites some objects that hold removed records, and merges about one
   /// full object at most. After an error, the objects concerned are unchanged.
   ports::Task<core::Result<void>> pass();
+
+  ErasureSearch& erasures() { return erasures_; }
 
  private:
   /// The blocks of a merge, in the order in which they are copied.

@@ -51,6 +51,10 @@ ports::Task<core::Result<void>> WalWriter::append(stream::WalEntry entry) {
 }
 
 ports::Task<core::Result<void>> WalWriter::prove() {
+  return submit(std::nullopt, true);
+}
+
+ports::Task<core::Result<void>> WalWriter::write_filler() {
   return submit(std::nullopt);
 }
 
@@ -60,11 +64,11 @@ core::Time WalWriter::stuck_for() const {
                                          : core::Time::zero();
 }
 
-ports::Task<core::Result<void>> WalWriter::submit(std::optional<stream::WalEntry> entry) {
+ports::Task<core::Result<void>> WalWriter::submit(std::optional<stream::WalEntry> entry,
+                                                  bool is_proof) {
   using Signature = void(core::Result<void>);
   return asio::async_initiate<const asio::use_awaitable_t<>, Signature>(
-      [this](auto handler, std::optional<stream::WalEntry> taken) {
-        const bool is_proof = !taken;
+      [this, is_proof](auto handler, std::optional<stream::WalEntry> taken) {
         enqueue(Pending{std::move(taken), Waiter(std::move(handler)), timers_.now(), is_proof});
       },
       asio::use_awaitable, std::move(entry));

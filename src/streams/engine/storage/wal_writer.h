@@ -69,6 +69,9 @@ class WalWriter {
   /// over when this was called.
   ports::Task<core::Result<void>> prove();
 
+  /// Writes a record, or joins one. Unlike a proof, it does not affect TTLs after a crash.
+  ports::Task<core::Result<void>> write_filler();
+
   /// Makes sure that a flush will carry the carrier's entries, also if nothing is appended.
   void carry();
 
@@ -107,7 +110,8 @@ class WalWriter {
     bool is_undone = false;  // An earlier one failed and took this one with it.
   };
 
-  ports::Task<core::Result<void>> submit(std::optional<stream::WalEntry> entry);
+  ports::Task<core::Result<void>> submit(std::optional<stream::WalEntry> entry,
+                                         bool is_proof = false);
   void enqueue(Pending pending);
   void add_log_entries(Flush& flush, stream::WalBatchBuilder& builder);
   void start_flushes();

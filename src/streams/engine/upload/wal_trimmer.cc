@@ -29,7 +29,12 @@ ports::Task<void> WalTrimmer::trim() {
   const PhaseHold trimming(context_.options.phases, Phase::trim);
   auto trimmed = co_await context_.ports.archive.before_deleting();
   if (wal_ == nullptr || first <= trimmed_) co_return;
-  if (trimmed) trimmed = co_await wal_->trim(first);
+  if (trimmed) {
+    deletions_ += 1;
+    trimmed = co_await wal_->trim(first);
+    deletions_ -= 1;
+    has_deletion_failed_ = !trimmed;
+  }
   is_trim_pending_ = !trimmed;
   if (trimmed) {
     trimmed_ = first;

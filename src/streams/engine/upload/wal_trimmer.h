@@ -34,6 +34,12 @@ class WalTrimmer {
   /// The sequence number of the first record that is not trimmed.
   std::uint64_t first_sequence() const { return trimmed_; }
   bool is_trimmed() const { return trimmed_ == next_sequence_; }
+  /// Whether the WAL has deleted what it can of the records before `sequence`.
+  bool has_trimmed(std::uint64_t sequence) const {
+    return trimmed_ >= sequence && deletions_ == 0 && !has_deletion_failed_;
+  }
+  /// Whether the WALs of earlier incarnations are gone.
+  bool has_removed_earlier() const { return earlier_.empty() && removals_ == 0; }
   bool has_failed() const { return is_trim_pending_; }
 
  private:
@@ -49,8 +55,10 @@ class WalTrimmer {
   core::Time trimmed_at_{0};
   std::uint64_t uploaded_at_trim_ = 0;  // EngineStats::upload_bytes at that time.
   std::optional<core::Time> trim_failure_logged_at_;
-  bool is_trim_pending_ = false;  // The last trim failed.
-  int removals_ = 0;              // Running calls of remove_log().
+  bool is_trim_pending_ = false;      // The last trim failed.
+  int deletions_ = 0;                 // Running calls of Wal::trim().
+  bool has_deletion_failed_ = false;  // In the last such call that has returned.
+  int removals_ = 0;                  // Running calls of remove_log().
   ports::Signal removed_;
 };
 

@@ -8,6 +8,7 @@
 #include "base/core/encoding/duration.h"
 #include "streams/http/cleaner/cleaner_metrics.h"
 #include "streams/model/balance/node_status.h"
+#include "streams/model/erasure/erasure_plan.h"
 #include "streams/model/rewind/rewinds.h"
 #include "streams/node/admin/loss_list.h"
 #include "streams/node/backup/backup_metrics.h"
@@ -173,6 +174,11 @@ std::vector<Sample> node_samples(Node& node, LossCount& losses) {
   std::ranges::move(engine_gauges(engine), std::back_inserter(samples));
   add_backup_samples(samples, *view, node.archive(), engine.timers().wall_now());
   add_cleaner_samples(samples, engine);
+  samples.push_back(sample_of(
+      "clouduler_erasure_oldest_pending_seconds",
+      "Age of the oldest deletion, trim or expiry whose records may not be erased yet",
+      Sample::Kind::gauge,
+      static_cast<double>(stream::erasure_age_ms(view->erasure, engine.now_ms())) / 1'000));
   if (const auto lost = losses.get(view, engine.executor())) {
     samples.push_back(gauge("given_up_streams",
                             "Streams that may have lost records in an abandoned write-ahead log",

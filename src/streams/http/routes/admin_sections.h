@@ -20,6 +20,8 @@ AdminSection status_section();
 AdminSection change_section();
 AdminSection balance_section();
 AdminSection compaction_section();
+AdminSection retention_section();
+AdminSection erasure_section();
 AdminSection backup_section();
 AdminSection repair_section();
 AdminSection abandon_section();

@@ -140,8 +140,9 @@ std::vector<kafka::ConfigEntry> broker_config_entries(
   add_group_entries(entries, options.groups);
   add_transaction_entries(entries, local, options);
   for (const kafka::ConfigEntry& topic : topic_defaults) {
-    for (const auto& synonym : topic.synonyms)
-      entries.fixed(synonym.name, synonym.value, topic.type);
+    for (const auto& synonym : topic.synonyms) {
+      entries.add(synonym.name, synonym.value, topic.type, synonym.source);
+    }
   }
   return std::move(entries).sorted();
 }

@@ -11,6 +11,7 @@
 #include "streams/kafka/configs/group_configs.h"
 #include "streams/kafka/kafka_errors.h"
 #include "streams/model/features.h"
+#include "streams/model/retention/retention_rules.h"
 #include "streams/model/topic.h"
 
 // The configuration requests. streams/model/topic_settings.h defines the configurations of topics,
@@ -44,6 +45,11 @@ ConfigType type_of(stream::SettingType type) {
   return ConfigType::string;
 }
 
+std::optional<std::int64_t> limit_named(const stream::Retention& retention, std::string_view name) {
+  if (name == "retention.ms") return retention.max_age_ms;
+  return name == "retention.bytes" ? retention.max_bytes : std::nullopt;
+}
+
 bool is_kind(std::int8_t kind, ConfigKind wanted) {
   return kind == static_cast<std::int8_t>(wanted);
 }
@@ -58,6 +64,19 @@ bool only_deletes(const AlterConfigsRequest::Resource& resource) {
   return std::all_of(resource.configs.begin(), resource.configs.end(), [](const auto& config) {
     return config.change == AlterConfigsRequest::Change::unset;
   });
+}
+
+/// The default retention is a cluster setting, which only the admin API changes.
+std::optional<ResourceError> refuse_retention(const AlterConfigsRequest::Resource& resource,
+                                              const stream::Retention& present) {
+  for (const auto& config : resource.configs) {
+    const bool is_deletion = config.change == AlterConfigsRequest::Change::unset;
+    if (!config.name.starts_with("log.retention.") || (is_deletion && present.empty())) continue;
+    return ResourceError{.message = fmt::format("{:.100} is read-only here; use `clouduler admin "
+                                                "retention set --topics`",
+                                                config.name)};
+  }
+  return std::nullopt;
 }
 
 /// Removes the entries and the synonyms that the client did not request.
@@ -119,6 +138,7 @@ core::Result<stream::TopicSettings> ConfigAdmin::initial_settings(
 }
 
 std::vector<ConfigEntry> ConfigAdmin::entries_of(const stream::TopicSettings* settings,
+                                                 const stream::Retention& inherited,
                                                  bool with_synonyms) const {
   std::vector<ConfigEntry> entries;
   for (const stream::KnownSetting& known : stream::known_settings()) {
@@ -131,6 +151,14 @@ std::vector<ConfigEntry> ConfigAdmin::entries_of(const stream::TopicSettings* se
                                             : std::string(known.fallback);
     if (with_synonyms && !known.of_server.empty()) {
       entry.synonyms.push_back({std::string(known.of_server), entry.value, entry.source});
+    }
+    if (const auto limit = limit_named(inherited, known.name)) {
+      entry.value = std::to_string(*limit);
+      entry.source = ConfigSource::cluster;
+      if (with_synonyms) {
+        entry.synonyms.insert(entry.synonyms.begin(),
+                              {std::string(known.of_server), entry.value, entry.source});
+      }
     }
     if (is_set) {
       entry.value = settings->at(entry.name);
@@ -159,16 +187,21 @@ std::optional<ResourceError> ConfigAdmin::describe_resource(
     bool with_synonyms) const {
   const std::string& name = resource.name;
   switch (static_cast<ConfigKind>(resource.kind)) {
-    case ConfigKind::topic:
-      if (stream::partition_of(view, name, 0).row == nullptr) {
-        return ResourceError{ErrorCode::unknown_topic_or_partition, ""};
-      }
-      resource.entries = entries_of(stream::settings_of(view, name), with_synonyms);
+    case ConfigKind::topic: {
+      const stream::StreamRow* first = stream::partition_of(view, name, 0).row;
+      if (first == nullptr) return ResourceError{ErrorCode::unknown_topic_or_partition, ""};
+      resource.entries = entries_of(stream::settings_of(view, name),
+                                    stream::retention_of(*first).inherited, with_synonyms);
       return std::nullopt;
+    }
     case ConfigKind::broker:
-      if (name.empty()) return std::nullopt;  // The cluster-wide dynamic defaults: there are none.
-      if (auto error = check_broker(name)) return error;
-      resource.entries = broker_config_entries(engine_, options_, entries_of(nullptr, true));
+      if (auto error = name.empty() ? std::nullopt : check_broker(name)) return error;
+      resource.entries = broker_config_entries(
+          engine_, options_, entries_of(nullptr, view.retention_defaults.topics, true));
+      // The empty name stands for the cluster-wide settings.
+      std::erase_if(resource.entries, [&name](const ConfigEntry& entry) {
+        return name.empty() && entry.source != ConfigSource::cluster;
+      });
       return std::nullopt;
     case ConfigKind::broker_logger:
       if (auto error = check_broker(name)) return error;
@@ -250,7 +283,9 @@ ports::Task<std::optional<ResourceError>> ConfigAdmin::alter_resource(
     co_return alter_broker_logger(resource, validate_only);
   }
   if (!is_kind(resource.kind, ConfigKind::broker)) co_return unsupported_kind(resource.kind);
-  // No broker configuration is set dynamically, so deleting one succeeds without an effect.
+  if (auto error = refuse_retention(resource, engine_.view()->retention_defaults.topics))
+    co_return error;
+  // No other broker configuration is set dynamically, so deleting one succeeds without an effect.
   // kafka-reassign-partitions deletes the throttles of every broker, and fails on an error.
   if (!replaces && only_deletes(resource)) {
     if (resource.name.empty()) co_return std::nullopt;

@@ -29,7 +29,9 @@ class ConfigAdmin {
   core::Result<stream::TopicSettings> initial_settings(const std::string& topic,
                                                        const std::vector<kafka::Setting>& configs);
   /// Returns a topic's configuration including the defaults. `settings` is null if nothing is set.
+  /// `inherited` is the default retention that the topic has received.
   std::vector<kafka::ConfigEntry> entries_of(const stream::TopicSettings* settings,
+                                             const stream::Retention& inherited,
                                              bool with_synonyms) const;
 
  private:

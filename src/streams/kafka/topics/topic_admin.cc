@@ -8,6 +8,7 @@
 #include "streams/kafka/for_each_partition.h"
 #include "streams/kafka/kafka_errors.h"
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/model/retention/retention_rules.h"
 #include "streams/model/topic.h"
 
 // Topics are made, grow and go: their partitions are streams.
@@ -129,7 +130,9 @@ ports::Task<void> TopicAdmin::create_one(kafka::CreateTopicsRequest::Topic topic
     outcome.message = settings.error().context;
     co_return;
   }
-  outcome.configs = configs_.entries_of(&*settings, false);
+  const stream::Retention inherited = stream::default_for_new(
+      *engine_.view(), {.life = {}, .name = stream::partition_name(topic.name, 0), .placed = true});
+  outcome.configs = configs_.entries_of(&*settings, inherited, false);
   outcome.message = obstacle(topic.name, 0, partitions);
   if (!outcome.message.empty()) {
     outcome.error = ErrorCode::topic_already_exists;

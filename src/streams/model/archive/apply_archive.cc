@@ -33,6 +33,9 @@ Outcome apply_one(View& state, const cluster::SetFormatLevel& command) {
   if (reaches(feature::kLogArchive.level))
     state.archive.begins = state.archive.upto = next(state.applied);
   if (reaches(feature::kKeyCompaction.level)) state.cleaner.first_new = state.next_stream;
+  // Earlier releases did not record their removals.
+  if (reaches(feature::kErasure.level) && state.next_stream > core::StreamId{1})
+    note_removal(state);
   return outcome;
 }
 

@@ -25,7 +25,7 @@ constexpr EntryRole role_of_command() {
     return EntryRole::idle;
   }
   if (kIsOneOf<T, ReserveObjects, CommitObject, AbandonObjects, ForgetObjects, DateStreams,
-               ReportBackupCut>) {
+               ReportBackupCut, ScheduleErasure, BeginErasure, ReportErasedWal, FinishErasure>) {
     return EntryRole::storage;
   }
   if (kIsOneOf<T, CompactObjects>) return EntryRole::merge;

@@ -72,6 +72,7 @@ Outcome apply_one(View& state, const CleanExtents& command) {
   CleanerRow& cleaner = mutate_cleaner(state, command.rewrite.stream);
   if (cleaner.revision == 0) state.cleaner.changed_streams += 1;
   cleaner.revision += 1;
+  note_removal(state);
   cleaner.changed_end = std::max(cleaner.changed_end, command.end);
   return outcome;
 }

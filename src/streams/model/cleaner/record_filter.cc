@@ -2,36 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
-#include <limits>
 #include <utility>
 
-#include "base/core/encoding/crc32c.h"
-#include "base/core/encoding/fixed.h"
-#include "streams/model/cleaner/batch_records.h"
-#include "streams/model/record/batch_layout.h"
-#include "streams/model/record/gap_batch.h"
-#include "streams/model/record/pack_batch.h"
-
 namespace stream {
-namespace {
-
-/// Returns `batch` with other records, in the same codec. The offset range, the base timestamp and
-/// the producer's fields stay, so the encoded records need no change.
-core::Result<std::string> with_records(const BatchHeader& header, std::string_view batch,
-                                       std::string_view records) {
-  std::string plain(batch.substr(0, kBatchHeaderSize));
-  plain += records;
-  char* const at = plain.data();
-  core::store_be(at + kLengthAt, static_cast<std::int32_t>(plain.size() - kLengthExcludes));
-  core::store_be(at + kAttributesAt, static_cast<std::int16_t>(header.attributes & ~kCodecBits));
-  core::store_be(at + kMaxTimestampAt, header.max_timestamp);
-  core::store_be(at + kRecordCountAt, static_cast<std::int32_t>(header.records));
-  core::store_be(at + kCrcAt, core::crc32c(std::string_view(plain).substr(kCheckedFrom)));
-  if (!header.is_compressed) return plain;
-  return pack_batch(plain, header.attributes & kCodecBits);
-}
-
-}  // namespace
 
 void FilteredRun::append(FilteredRun next) {
   if (empty()) base = next.base;
@@ -54,7 +27,7 @@ core::Result<void> RecordFilter::take(std::string_view batches) {
     if (run_.empty()) run_.base = header.base;
     run_.end = header.end;
     if (header.end <= rules_.floor || header.base >= rules_.end) {
-      write_batch(batch);
+      output_.write(batch);
     } else if (is_marker(header)) {
       take_marker(header, batch);
     } else {
@@ -66,7 +39,7 @@ core::Result<void> RecordFilter::take(std::string_view batches) {
 }
 
 FilteredRun RecordFilter::finish_run() {
-  flush_gap();
+  output_.end_gap();
   flush_output();
   return std::exchange(run_, {});
 }
@@ -74,42 +47,23 @@ FilteredRun RecordFilter::finish_run() {
 void RecordFilter::take_marker(const BatchHeader& header, std::string_view batch) {
   const bool is_needed = producers_with_records_.erase(header.producer) > 0;
   if (is_needed || !has_expired(header.base)) {
-    write_batch(batch);
+    output_.write(batch);
     return;
   }
   run_.removed_records += 1;
   run_.changed_end = header.end;
-  write_gap(header);
+  output_.write_gap(header);
 }
 
 core::Result<void> RecordFilter::take_records(const BatchHeader& header, std::string_view batch) {
   const bool is_aborted = is_transaction_data(header) && rules_.transactions != nullptr &&
                           rules_.transactions->is_aborted(header.producer, header.base) &&
                           !rules_.transactions->is_in_doubt(header.producer, header.base);
-  BatchHeader kept = header;
-  kept.records = 0;
-  kept.max_timestamp = std::numeric_limits<core::WallMs>::min();
-  kept_.clear();
-  TRY_VOID(for_each_record(batch, [&](const Record& record, std::string_view encoded) {
-    if (!keeps(record, is_aborted)) return true;
-    kept.records += 1;
-    kept.max_timestamp = std::max(kept.max_timestamp, record.timestamp);
-    kept_ += encoded;
-    return true;
-  }));
-  run_.removed_records += header.records - kept.records;
-  if (kept.records < header.records) run_.changed_end = header.end;
-  if (kept.records == 0) {
-    write_gap(header);
-    return {};
-  }
-  if (is_transaction_data(header)) producers_with_records_.insert(header.producer);
-  if (kept.records == header.records) {
-    write_batch(batch);
-    return {};
-  }
-  TRY(const std::string rewritten, with_records(kept, batch, kept_));
-  write_batch(rewritten);
+  const auto stays = [&](const Record& record) { return keeps(record, is_aborted); };
+  TRY(const std::uint32_t kept, output_.write_filtered(header, batch, stays));
+  run_.removed_records += header.records - kept;
+  if (kept < header.records) run_.changed_end = header.end;
+  if (kept > 0 && is_transaction_data(header)) producers_with_records_.insert(header.producer);
   return {};
 }
 
@@ -130,27 +84,11 @@ bool RecordFilter::has_expired(core::Offset offset) {
   return false;
 }
 
-void RecordFilter::write_batch(std::string_view batch) {
-  flush_gap();
-  output_ += batch;
-}
-
-void RecordFilter::write_gap(const BatchHeader& header) {
-  if (gap_ && header.end - gap_->base > kMaxGapOffsets) flush_gap();
-  gap_ = Gap{.base = gap_ ? gap_->base : header.base, .end = header.end, .epoch = header.epoch};
-}
-
-void RecordFilter::flush_gap() {
-  if (gap_) append_gap_batch(output_, gap_->base, gap_->end, gap_->epoch);
-  gap_.reset();
-}
-
-/// Copies the output, so that the run holds no spare capacity and the buffer is reused.
 void RecordFilter::flush_output() {
-  if (output_.empty()) return;
-  run_.bytes += output_.size();
-  run_.batches.emplace_back(std::string(output_));
-  output_.clear();
+  core::Bytes batches = output_.take();
+  if (batches.empty()) return;
+  run_.bytes += batches.size();
+  run_.batches.push_back(std::move(batches));
 }
 
 }  // namespace stream

@@ -9,6 +9,7 @@
 
 #include "base/core/bytes.h"
 #include "base/core/result.h"
+#include "streams/model/cleaner/batch_writer.h"
 #include "streams/model/cleaner/inherited_keys.h"
 #include "streams/model/cleaner/key_index.h"
 #include "streams/model/cleaner/transaction_scan.h"
@@ -64,27 +65,16 @@ class RecordFilter {
   std::optional<core::Offset> first_expirable() const { return first_expirable_; }
 
  private:
-  struct Gap {
-    core::Offset base = 0;
-    core::Offset end = 0;
-    core::Epoch epoch{};
-  };
-
   void take_marker(const BatchHeader& header, std::string_view batch);
   core::Result<void> take_records(const BatchHeader& header, std::string_view batch);
   bool keeps(const Record& record, bool is_aborted);
   bool has_expired(core::Offset offset);
-  void write_batch(std::string_view batch);
-  void write_gap(const BatchHeader& header);
-  void flush_gap();
   void flush_output();
 
   FilterRules rules_;
   std::set<std::int64_t> producers_with_records_;  // Since their last marker.
   std::optional<core::Offset> first_expirable_;
-  std::optional<Gap> gap_;  // Not written yet, because it may grow.
-  std::string output_;
-  std::string kept_;  // The records that stay of the current batch.
+  BatchWriter output_;
   FilteredRun run_;
 };
 

@@ -83,13 +83,15 @@ core::Result<RebuildPlan> plan_rebuild(const RepairTarget& target, const core::B
     if (part == nullptr || part->base != loss.from.base || part->end > loss.from.end) continue;
     const core::Bytes backed_up = upload.slice(part->position, part->bytes);
     const auto blocks = blocks_of(index, {loss.stream, loss.from});
+    const auto named = std::ranges::find(target.extents, loss.stream, &DamagedExtent::stream);
     auto head = overlay_blocks(object, stored.view(), blocks, backed_up.view());
+    // The checksums cannot match if only one of the copies has the removed records.
+    if (!head && !named->removed.empty()) head = ExtentHead{};
     if (head && head->end < part->end) head = ExtentHead{{backed_up}, part->end};
     const core::Offset first_lost = std::ranges::find_if(loss.to, &Extent::is_lost)->base;
     if (!head || head->end <= first_lost) continue;
     const bool is_whole = head->end == loss.from.end;
     if (!is_whole && !accepts_loss) {
-      const auto named = std::ranges::find(target.extents, loss.stream, &DamagedExtent::stream);
       plan.restorable.push_back({named->name, first_lost, head->end});
       continue;
     }

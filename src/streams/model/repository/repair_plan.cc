@@ -61,9 +61,12 @@ std::vector<Extent> find_same_records(const View& view, const DamagedExtent& dam
   if (!epoch || epoch != epoch_at(*row, end - 1)) return {};
   const core::WallMs newest_ms = std::ranges::max(found, {}, &Extent::newest_ms).newest_ms;
   // The size of a part cannot show whether key compaction has erased records, but the revision can.
-  const bool is_same = end == wanted.end ? bytes == wanted.bytes && newest_ms == wanted.newest_ms
-                                         : bytes < wanted.bytes && newest_ms <= wanted.newest_ms &&
-                                               cleaner_row(*row).revision == damaged.revision;
+  // The same holds if erasure has rewritten the extent.
+  const bool is_same_revision = cleaner_row(*row).revision == damaged.revision;
+  if (!damaged.removed.empty() && is_same_revision) return found;
+  const bool is_same =
+      end == wanted.end ? bytes == wanted.bytes && newest_ms == wanted.newest_ms
+                        : bytes < wanted.bytes && newest_ms <= wanted.newest_ms && is_same_revision;
   return is_same ? found : std::vector<Extent>();
 }
 

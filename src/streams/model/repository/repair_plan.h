@@ -20,6 +20,9 @@ struct DamagedExtent {
   std::vector<EpochStart> epochs{};
   Extent extent;
   std::uint64_t revision = 0;  // See CleanerRow.
+  /// Erasure may have taken these records out of the extent. Empty if it has none of them.
+  std::vector<OffsetRange> removed{};
+  static constexpr std::size_t kFieldsAtFirst = 6;
   bool operator==(const DamagedExtent&) const = default;
 };
 

@@ -78,6 +78,21 @@ cmdlog::Outcome apply_one(View& state, const FinishCleaning& command);
 // loss/apply_loss.cc
 cmdlog::Outcome apply_one(View& state, const AbandonRecords& command);
 
+// retention/apply_retention.cc
+cmdlog::Outcome apply_one(View& state, const SetRetentionDefault& command);
+cmdlog::Outcome apply_one(View& state, const SetRetention& command);
+cmdlog::Outcome apply_one(View& state, const ApplyRetentionDefaults& command);
+/// Whether the format level has retention of streams, and the limits are in range.
+bool accepts_retention(const View& state, const Retention& retention);
+
+// erasure/apply_erasure.cc
+cmdlog::Outcome apply_one(View& state, const ScheduleErasure& command);
+cmdlog::Outcome apply_one(View& state, const BeginErasure& command);
+cmdlog::Outcome apply_one(View& state, const ReportErasedWal& command);
+cmdlog::Outcome apply_one(View& state, const FinishErasure& command);
+/// Every command that removes records calls this, so that an erasure round follows.
+void note_removal(View& state);
+
 // groups/apply_group_config.cc
 cmdlog::Outcome apply_one(View& state, const ConfigureGroup& command);
 /// Whether the group's name and settings are within the limits of ConfigureGroup.

@@ -1,6 +1,7 @@
 #include "streams/model/content_type.h"
 #include "streams/model/leadership/leaders.h"
 #include "streams/model/leadership/opening.h"
+#include "streams/model/retention/retention_rules.h"
 #include "streams/model/state/apply_areas.h"
 #include "streams/model/state/ownership.h"
 #include "streams/model/state/retention.h"
@@ -46,6 +47,9 @@ Outcome apply_one(View& state, const CreateStream& command) {
     return {.verdict = Verdict::invalid};
   }
   if (!is_sound(command.topic)) return {.verdict = Verdict::invalid};
+  if (!command.retention.empty() && !accepts_retention(state, command.retention)) {
+    return {.verdict = Verdict::invalid};
+  }
   if (const core::StreamId* taken = state.names.find(command.name)) {
     const bool same = same_stream(*state.find(*taken), command);
     return {.verdict = same ? Verdict::redundant : Verdict::exists, .value = core::raw(*taken)};
@@ -67,6 +71,8 @@ Outcome apply_one(View& state, const CreateStream& command) {
     row.end = command.fork->offset;
   }
   if (!command.topic.empty()) row.topic = command.topic;
+  const StreamRetention retention{command.retention, default_for_new(state, command)};
+  if (retention != StreamRetention{}) row.retention = retention;
   row.kept = row.start;
   // With content to come, the end is not known before that is committed.
   if (command.closed && !command.awaits_content) row.ended = StreamEnd{.offset = row.end};

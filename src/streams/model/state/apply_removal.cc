@@ -22,10 +22,12 @@ Verdict check_removal(const View& state, core::Life life, core::StreamId id) {
 
 Outcome remove(View& state, core::StreamId id) {
   leave_transactions(state, id);
+  note_removal(state);
   if (state.find(id)->forks == 0) {
     remove_stream(state, id);
   } else {
     set_topic(state, id, {});  // The topic is gone; what is left is its records, for the forks.
+    set_retention(state, id, {});
     StreamRow& row = state.streams.mutate(id);
     row.deleted = true;
     row.ages.reset();
@@ -54,6 +56,7 @@ Outcome apply_one(View& state, const TrimStream& command) {
 
   state.streams.mutate(command.stream).start = command.start;
   drop_unneeded(state, command.stream);
+  note_removal(state);
   return {.verdict = Verdict::applied, .value = command.start};
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <vector>
 
+#include "streams/model/retention/retention_rules.h"
 #include "streams/model/state/apply_areas.h"
 #include "streams/model/state/retention.h"
 
@@ -31,6 +32,7 @@ class ViewCheck {
       check_extents(id, row);
       check_fork(id, row);
       check_topic(id, row);
+      check_retention(id, row);
       if (!broken_.empty()) return broken_;
     }
     check_forks();
@@ -38,6 +40,7 @@ class ViewCheck {
     check_transactions();
     check_balance();
     check_group_configs();
+    check_retention_defaults();
     expect(view_.owned == owned_, "the stream counts per node and epoch are wrong");
     expect(view_.transfers.size() == transfers_,
            "the transfer index has {} entries for {} transfers", view_.transfers.size(),
@@ -138,6 +141,26 @@ class ViewCheck {
     const Inheritance key{.parent = row.fork->parent, .from = row.kept, .fork = id};
     expect(view_.inheritances.contains(key),
            "stream {} inherits records but is missing from the fork index", number);
+  }
+
+  void check_retention(core::StreamId id, const StreamRow& row) {
+    if (!row.retention) return;
+    ++retained_;
+    expect(!row.deleted && *row.retention != StreamRetention{} && is_valid(row.retention->own) &&
+               is_valid(row.retention->inherited),
+           "stream {} has an invalid retention", core::raw(id));
+    expect(view_.retained.contains(id), "stream {} is missing from the retention index",
+           core::raw(id));
+  }
+
+  void check_retention_defaults() {
+    expect(view_.retained.size() == retained_, "the retention index has {} entries for {} streams",
+           view_.retained.size(), retained_);
+    expect(is_valid(view_.retention_defaults.topics), "the default retention of topics is invalid");
+    for (const auto& [prefix, retention] : view_.retention_defaults.prefixes) {
+      expect(!retention.empty() && is_valid(retention),
+             "the default retention of the prefix '{}' is invalid", prefix);
+    }
   }
 
   void check_topic(core::StreamId id, const StreamRow& row) {
@@ -267,6 +290,7 @@ class ViewCheck {
   std::map<core::Life, Owned> owned_;
   std::size_t transfers_ = 0;
   std::size_t topics_ = 0;
+  std::size_t retained_ = 0;
 };
 
 }  // namespace

@@ -16,10 +16,12 @@
 #include "streams/model/backup/backup_state.h"
 #include "streams/model/balance/balance_state.h"
 #include "streams/model/cleaner/cleaner_state.h"
+#include "streams/model/erasure/erasure_state.h"
 #include "streams/model/groups/group_config_state.h"
 #include "streams/model/leadership/leadership_state.h"
 #include "streams/model/loss/loss_state.h"
 #include "streams/model/producer/producer.h"
+#include "streams/model/retention/retention_state.h"
 #include "streams/model/state/extent.h"
 
 namespace stream {
@@ -78,6 +80,7 @@ struct CreateStream {
   core::WallMs at_ms = 0;
   bool placed = false;    // It becomes the least loaded node's, whoever asked.
   TopicSettings topic{};  // Of the topic whose first stream it is. Since kTopicConfigs.
+  Retention retention{};  // The stream's own. Since kStreamRetention.
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const CreateStream&) const = default;
 };
@@ -363,18 +366,18 @@ struct ForgetProducers {
   bool operator==(const ForgetProducers&) const = default;
 };
 
-using Command =
-    std::variant<cluster::RegisterNode, cluster::Heartbeat, cluster::FenceNode, cluster::FenceSelf,
-                 cluster::SetSlots, CreateStream, OpenStream, AdoptLife, ReleaseStream,
-                 ReserveObjects, CommitObject, CompactObjects, TrimStream, DeleteStream,
-                 ExpireStream, TouchStreams, AbandonObjects, ForgetObjects, cluster::FoundCluster,
-                 cluster::SetFormatLevel, cluster::OpenWal, cluster::RecoverLife,
-                 cluster::AbandonWal, ReleaseStreams, PlaceStreams, TransferStream,
-                 ReserveProducers, ConfigureTopic, DateStreams, BeginProducer, JoinTransaction,
-                 EndTransaction, MarkStreams, ForgetProducers, NoteArchived, BeginBackup,
-                 ReportBackupCut, EndBackup, SetBalancing, SetNodeMode, ReportTimeouts,
-                 ReportTraffic, MoveStreams, PinStream, EnableCompaction, RequestCompaction,
-                 CleanExtents, FinishCleaning, ConfigureGroup, AbandonRecords, OpenStreams>;
+using Command = std::variant<
+    cluster::RegisterNode, cluster::Heartbeat, cluster::FenceNode, cluster::FenceSelf,
+    cluster::SetSlots, CreateStream, OpenStream, AdoptLife, ReleaseStream, ReserveObjects,
+    CommitObject, CompactObjects, TrimStream, DeleteStream, ExpireStream, TouchStreams,
+    AbandonObjects, ForgetObjects, cluster::FoundCluster, cluster::SetFormatLevel, cluster::OpenWal,
+    cluster::RecoverLife, cluster::AbandonWal, ReleaseStreams, PlaceStreams, TransferStream,
+    ReserveProducers, ConfigureTopic, DateStreams, BeginProducer, JoinTransaction, EndTransaction,
+    MarkStreams, ForgetProducers, NoteArchived, BeginBackup, ReportBackupCut, EndBackup,
+    SetBalancing, SetNodeMode, ReportTimeouts, ReportTraffic, MoveStreams, PinStream,
+    EnableCompaction, RequestCompaction, CleanExtents, FinishCleaning, ConfigureGroup,
+    AbandonRecords, OpenStreams, SetRetentionDefault, SetRetention, ApplyRetentionDefaults,
+    ScheduleErasure, BeginErasure, ReportErasedWal, FinishErasure>;
 
 }  // namespace stream
 

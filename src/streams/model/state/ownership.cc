@@ -45,6 +45,7 @@ void count_owned(View& state, core::StreamId id, const StreamRow& row) {
   if (row.open) owned.open += 1;
   if (row.transfer) state.transfers.put(id, Nothing{});
   if (row.topic) state.topics.put(id, Nothing{});
+  if (row.retention) state.retained.put(id, Nothing{});
 }
 
 void uncount_owned(View& state, core::StreamId id, const StreamRow& row) {
@@ -55,6 +56,7 @@ void uncount_owned(View& state, core::StreamId id, const StreamRow& row) {
   if (owned->second.streams == 0) state.owned.erase(owned);
   if (row.transfer) state.transfers.erase(id);
   if (row.topic) state.topics.erase(id);
+  if (row.retention) state.retained.erase(id);
 }
 
 void set_open(View& state, core::StreamId id, bool open) {
@@ -76,6 +78,14 @@ void set_topic(View& state, core::StreamId id, const TopicSettings& settings) {
   uncount_owned(state, id, row);
   row.topic.reset();
   if (!settings.empty()) row.topic = settings;
+  count_owned(state, id, row);
+}
+
+void set_retention(View& state, core::StreamId id, const StreamRetention& retention) {
+  StreamRow& row = state.streams.mutate(id);
+  uncount_owned(state, id, row);
+  row.retention.reset();
+  if (retention != StreamRetention{}) row.retention = retention;
   count_owned(state, id, row);
 }
 

@@ -17,6 +17,7 @@ void uncount_owned(View& state, core::StreamId id, const StreamRow& row);
 void set_open(View& state, core::StreamId id, bool open);
 void set_transfer(View& state, core::StreamId id, std::optional<core::NodeId> to);
 void set_topic(View& state, core::StreamId id, const TopicSettings& settings);
+void set_retention(View& state, core::StreamId id, const StreamRetention& retention);
 
 /// The stream is `to`'s, at its next epoch; no transfer is pending any more.
 void give_to(View& state, core::StreamId id, core::Life to);

@@ -34,6 +34,8 @@ struct Head {
   CleanerState cleaner{};
   std::uint64_t group_configs = 0;
   std::vector<StandIn> stand_ins{};
+  RetentionDefaults retention_defaults{};
+  ErasureState erasure{};
   static constexpr std::size_t kFieldsAtFirst = 7;
 };
 
@@ -81,7 +83,8 @@ SnapshotWriter::SnapshotWriter(ViewPtr view, std::size_t part_bytes)
   parts_.put_head(Head{view_->applied, view_->next_stream, view_->next_object, view_->nodes,
                        view_->streams.size(), view_->objects.size(), view_->next_producer,
                        view_->transactions.size(), view_->archive, view_->backups, view_->balance,
-                       view_->cleaner, view_->group_configs.size(), view_->stand_ins});
+                       view_->cleaner, view_->group_configs.size(), view_->stand_ins,
+                       view_->retention_defaults, view_->erasure});
 }
 
 bool SnapshotWriter::step(std::size_t rows) {
@@ -119,6 +122,8 @@ core::Result<View> decode_snapshot(const std::vector<std::string>& parts) {
   view.balance = std::move(head.balance);
   view.cleaner = head.cleaner;
   view.stand_ins = std::move(head.stand_ins);
+  view.retention_defaults = std::move(head.retention_defaults);
+  view.erasure = std::move(head.erasure);
   core::StreamId stream{};
   core::ObjectId object{};
   std::uint64_t producer = 0;

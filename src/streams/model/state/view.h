@@ -77,6 +77,7 @@ struct StreamRow {
   core::Rare<CleanerRow> cleaner{};           // Since kKeyCompaction.
   // Marks before `loss` with lower offsets, oldest first; never empty. Since kRecordedLoss.
   core::Rare<std::vector<Loss>> earlier_losses{};
+  core::Rare<StreamRetention> retention{};  // Never empty. Since kStreamRetention.
   static constexpr std::size_t kFieldsAtFirst = 20;
   bool operator==(const StreamRow&) const = default;
 };
@@ -136,10 +137,13 @@ struct View {
   CleanerState cleaner;
   core::Table<std::string, GroupSettings> group_configs;  // By group; no row is empty.
   std::vector<StandIn> stand_ins;                         // Since kRecordedLoss.
+  RetentionDefaults retention_defaults;
+  ErasureState erasure;
   // These follow from the rows, and are not in snapshots:
   core::Table<Inheritance, Nothing> inheritances;
   core::Table<core::StreamId, Nothing> transfers;     // Pending ones.
   core::Table<core::StreamId, Nothing> topics;        // First streams of topics that have settings.
+  core::Table<core::StreamId, Nothing> retained;      // Streams whose row has a retention.
   std::map<core::Life, Owned> owned;                  // Of lives that own something.
   core::Table<std::string, std::uint64_t> producers;  // Those that have a name, by it.
   core::Table<Participation, Nothing> participations;  // Of transactions that are not over.

@@ -3,6 +3,7 @@
 #include <map>
 #include <utility>
 
+#include "streams/model/erasure/removed_records.h"
 #include "streams/model/loss/object_damage.h"
 #include "streams/model/object/builder.h"
 #include "streams/model/object/whole_object.h"
@@ -65,7 +66,13 @@ Task<core::Result<std::string>> RepairSource::rebuild(stream::RepairTarget targe
   stream::ObjectBuilder builder(object);
   for (const auto& [id, pieces] : streams) {
     builder.begin();
-    for (const Piece& piece : pieces) CO_TRY_VOID(builder.append(id, piece.blocks));
+    const auto damaged = std::ranges::find(target.extents, id, &stream::DamagedExtent::stream);
+    for (const Piece& piece : pieces) {
+      for (const core::Bytes& block : piece.blocks) {
+        CO_TRY(const core::Bytes remaining, stream::erase_records(block, damaged->removed));
+        CO_TRY_VOID(builder.append(id, {remaining}));
+      }
+    }
     builder.end(id, pieces.back().epoch, pieces.back().producers);
   }
   co_return join_object_parts(builder.finish().parts);

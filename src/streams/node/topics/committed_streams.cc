@@ -120,6 +120,9 @@ ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::Read
   if (request.from == stream::ReadStart::now) {  // What is open may be committed, and is news then.
     request.from = stream::ReadStart::offset;
     request.offset = decided;
+  } else if (request.from == stream::ReadStart::last) {
+    request.from = stream::ReadStart::offset;
+    request.offset = std::max(reply->facts.start, decided - std::min(decided, request.offset));
   }
   reply = co_await engine_.read(request);
   if (!reply || reply->status != stream::ReadStatus::ok) co_return reply;

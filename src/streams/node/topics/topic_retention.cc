@@ -3,6 +3,9 @@
 #include <utility>
 #include <vector>
 
+#include "streams/engine/read/size_search.h"
+#include "streams/model/retention/retention_rules.h"
+
 namespace drivers {
 namespace {
 
@@ -19,7 +22,7 @@ ports::Task<void> TopicRetention::run() {
 
 /// What the log refuses, or cannot take now, is left for a later round.
 ports::Task<void> TopicRetention::round() {
-  if (local_.view()->topics.empty()) co_return;
+  if (local_.view()->topics.empty() && local_.view()->retained.empty()) co_return;
   const core::WallMs now = local_.now_ms();
   stream::RetentionPlan plan =
       stream::plan_retention(*local_.view(), local_.life(), from_, kPartitionsPerRound, now);
@@ -33,6 +36,26 @@ ports::Task<void> TopicRetention::round() {
     commands.emplace_back(stream::DateStreams{local_.life(), std::move(plan.undated), now});
   }
   (void)co_await local_.proposer().propose_all(std::move(commands));
+  for (const stream::ExtentCut& wanted : plan.cuts) co_await cut(wanted);
+  if (from_.retained == core::StreamId{}) earlier_cuts_ = std::exchange(cuts_, {});
+}
+
+ports::Task<void> TopicRetention::cut(stream::ExtentCut wanted) {
+  const auto earlier = earlier_cuts_.find(wanted.stream);
+  if (earlier == earlier_cuts_.end() || earlier->second != wanted) {
+    const auto limit = [this, id = wanted.stream] {
+      const stream::ViewPtr view = local_.view();
+      const stream::StreamRow* row = view->find(id);
+      return row == nullptr ? stream::Retention{} : stream::effective_retention(*view, *row);
+    };
+    const auto start = co_await find_cut_offset(local_, wanted);
+    // An operator may have raised the limit since the plan.
+    if (!start || limit().max_bytes != static_cast<std::int64_t>(wanted.limit)) co_return;
+    const stream::Command command = stream::TrimStream{local_.life(), wanted.stream, *start};
+    const auto outcome = co_await local_.proposer().propose(command);
+    if (!outcome || !outcome->holds()) co_return;
+  }
+  cuts_[wanted.stream] = wanted;
 }
 
 }  // namespace drivers

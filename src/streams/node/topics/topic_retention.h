@@ -1,12 +1,14 @@
 #pragma once
 
+#include <map>
+
 #include "streams/engine/local_node.h"
 #include "streams/model/plan/retention_plan.h"
 
 namespace drivers {
 
-/// Has the log forget what topics need not keep (`retention.ms`, `retention.bytes`). Each node sees
-/// to the partitions that it owns, in rounds that do not grow with their number: each looks at the
+/// Trims topics and other streams by age and size. Each node sees to the streams that it owns,
+/// in rounds that do not grow with their number: each looks at the
 /// view and does what is missing.
 class TopicRetention {
  public:
@@ -18,8 +20,14 @@ class TopicRetention {
   ports::Task<void> round();
 
  private:
+  ports::Task<void> cut(stream::ExtentCut wanted);
+
   const LocalNode& local_;
   stream::RetentionPlace from_;
+  // The cuts of this pass over all streams and of the previous one. A plan estimates sizes, so it
+  // can repeat a cut that is done.
+  std::map<core::StreamId, stream::ExtentCut> cuts_;
+  std::map<core::StreamId, stream::ExtentCut> earlier_cuts_;
 };
 
 }  // namespace drivers

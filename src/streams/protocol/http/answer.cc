@@ -14,7 +14,7 @@ constexpr std::string_view kEverywhere =
     "Access-Control-Allow-Origin: *\r\n"
     "Access-Control-Expose-Headers: Stream-Next-Offset, Stream-Cursor, Stream-Up-To-Date, "
     "Stream-Closed, Stream-TTL, Stream-Expires-At, Stream-Start-Offset, Stream-Outcome, "
-    "Producer-Epoch, "
+    "Stream-Retention-Seconds, Stream-Retention-Bytes, Producer-Epoch, "
     "Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq, stream-sse-data-encoding, etag, "
     "location, content-type, content-encoding, retry-after, vary\r\n";
 

@@ -30,6 +30,8 @@ inline constexpr std::string_view kExpectedSeq = "Producer-Expected-Seq";
 inline constexpr std::string_view kReceivedSeq = "Producer-Received-Seq";
 // Ours, see docs/reference/http.md.
 inline constexpr std::string_view kStartOffset = "Stream-Start-Offset";
+inline constexpr std::string_view kRetentionSeconds = "Stream-Retention-Seconds";
+inline constexpr std::string_view kRetentionBytes = "Stream-Retention-Bytes";
 
 /// Whole header lines that every answer to a client has, whoever makes it: security and CORS.
 std::string_view common_headers();

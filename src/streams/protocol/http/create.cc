@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <limits>
 #include <optional>
 
 #include "base/core/encoding/number.h"
@@ -55,6 +56,28 @@ Parsed<void> parse_expiry(const core::HttpFields& fields, stream::StreamConfig& 
   return {};
 }
 
+/// Returns the header's number times `unit`, or kUnlimitedRetention.
+Parsed<std::optional<std::int64_t>> parse_retention_limit(const core::HttpFields& fields,
+                                                          std::string_view header,
+                                                          std::int64_t unit, std::int64_t most) {
+  const auto text = fields.find(header);
+  if (!text) return std::optional<std::int64_t>();
+  if (core::equal_without_case(*text, "unlimited")) return stream::kUnlimitedRetention;
+  const auto count = core::parse_number<std::int64_t>(*text);
+  if (count && *count >= 1 && *count <= most / unit) return *count * unit;
+  return refuse(400, fmt::format("invalid {} '{}': use a whole number from 1 to {}, or unlimited",
+                                 header, *text, most / unit));
+}
+
+Parsed<stream::Retention> parse_retention(const core::HttpFields& fields) {
+  const auto age = parse_retention_limit(fields, kRetentionSeconds, 1'000, stream::kMaxRetentionMs);
+  if (!age) return tl::unexpected<Refusal>(age.error());
+  const auto bytes =
+      parse_retention_limit(fields, kRetentionBytes, 1, std::numeric_limits<std::int64_t>::max());
+  if (!bytes) return tl::unexpected<Refusal>(bytes.error());
+  return stream::Retention{*age, *bytes};
+}
+
 Parsed<std::optional<stream::ForkRequest>> parse_fork(const core::HttpFields& fields,
                                                       const StreamRoots& roots) {
   const auto source = fields.find(kForkedFrom);
@@ -101,6 +124,9 @@ Parsed<stream::CreateRequest> parse_create(std::string name, const core::HttpReq
   create.at_ms = now;
   auto expiry = parse_expiry(fields, create.config);
   if (!expiry) return tl::unexpected<Refusal>(expiry.error());
+  const auto retention = parse_retention(fields);
+  if (!retention) return tl::unexpected<Refusal>(retention.error());
+  create.retention = *retention;
   auto fork = parse_fork(fields, roots);
   if (!fork) return tl::unexpected<Refusal>(fork.error());
   create.fork = std::move(*fork);
@@ -156,6 +182,7 @@ core::HttpResponse answer_create(const stream::CreateReply& reply, std::string_v
     case stream::CreateStatus::bad_sub_offset:
       return answer_text(400, "Stream-Fork-Sub-Offset is beyond the next append of the source");
     case stream::CreateStatus::invalid_body: return answer_text(400, reply.reason);
+    case stream::CreateStatus::needs_upgrade: return answer_text(409, reply.reason);
   }
   const bool created = reply.status == stream::CreateStatus::created;
   core::HttpResponse response = answer(created ? 201 : 200);

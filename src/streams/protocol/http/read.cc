@@ -8,6 +8,7 @@
 #include "base/http/target.h"
 #include "streams/model/content_type.h"
 #include "streams/protocol/http/answer.h"
+#include "streams/protocol/http/date.h"
 #include "streams/protocol/http/offset_text.h"
 #include "streams/protocol/http/target.h"
 
@@ -31,12 +32,57 @@ Parsed<void> parse_start(const std::optional<std::string>& offset, ReadQuery& re
   return {};
 }
 
+Parsed<void> parse_last(const std::string& text, ReadQuery& read) {
+  const auto count = core::parse_number<std::uint64_t>(text);
+  if (!count) return refuse(400, fmt::format("invalid last '{}': use a number of records", text));
+  read.from = stream::ReadStart::last;
+  read.offset = *count;
+  return {};
+}
+
+Parsed<void> parse_since(std::string text, ReadQuery& read) {
+  // A time zone's + reads as a space unless the client has escaped it.
+  std::ranges::replace(text, ' ', '+');
+  const auto time = parse_rfc3339(text);
+  if (!time) {
+    return refuse(400, fmt::format("invalid since '{}': use an RFC 3339 time, such as "
+                                   "2030-01-31T12:00:00Z",
+                                   text));
+  }
+  read.from = stream::ReadStart::since;
+  read.offset = static_cast<core::Offset>(std::max<core::WallMs>(*time, 0));
+  return {};
+}
+
+/// Returns whether the query says where to start. Clients add `offset` to the URL that they were
+/// given, so an offset other than -1 wins over `last` and `since`.
+Parsed<bool> parse_position(const http::Query& query, ReadQuery& read) {
+  const auto offset = query.single("offset");
+  const auto last = query.single("last");
+  const auto since = query.single("since");
+  for (const auto* one : {&offset, &last, &since}) {
+    if (!*one) return tl::unexpected<Refusal>(one->error());
+  }
+  if (*last && *since) return refuse(400, "last and since cannot be used together");
+  Parsed<void> parsed;
+  if (*last) parsed = parse_last(**last, read);
+  if (*since) parsed = parse_since(**since, read);
+  if (parsed) parsed = parse_start(*offset, read);
+  if (!parsed) return tl::unexpected<Refusal>(parsed.error());
+  return *offset || *last || *since;
+}
+
+/// Whether the start depends on the stream's state at the time of the request.
+bool is_relative(const ReadQuery& query) {
+  return query.from != stream::ReadStart::offset && query.from != stream::ReadStart::beginning;
+}
+
 /// Changes with the data and with the end; the id makes it another one after a deletion. A part has
 /// another one than the same records had when they were all there was: who was told then that
 /// nothing follows would be told so again. Each coding is a representation of its own. None: the
 /// answer is never kept.
 std::string etag_of(const ReadQuery& query, const stream::ReadReply& reply, http::Coding coding) {
-  if (query.from == stream::ReadStart::now) return {};
+  if (is_relative(query)) return {};
   const std::string_view state = reply.at_end() ? ":c" : reply.up_to_date() ? "" : ":p";
   const std::string_view suffix = coding == http::Coding::identity ? "" : name_of(coding);
   // Key compaction changes the content of a range, but not its offsets.
@@ -60,7 +106,7 @@ http::Coding usual_coding(const ReadQuery& query, std::string_view content_type)
 /// shared cache may answer all who wait at one offset with one answer. A browser asks anew even
 /// then, for another stream of that name.
 std::string_view cache_rule(const ReadQuery& query, const stream::ReadReply& reply) {
-  if (query.from == stream::ReadStart::now) return "no-store";
+  if (is_relative(query)) return "no-store";
   if (query.is_personal) return "private, no-cache";
   const bool is_given = query.from == stream::ReadStart::offset;
   if (is_given && query.live == Live::long_poll) return "public, max-age=0, s-maxage=1";
@@ -122,11 +168,8 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   auto query = http::Query::parse(text);
   if (!query) return tl::unexpected<Refusal>(query.error());
   ReadQuery read;
-  const auto offset = query->single("offset");
-  if (!offset) return tl::unexpected<Refusal>(offset.error());
-  if (auto start = parse_start(*offset, read); !start) {
-    return tl::unexpected<Refusal>(start.error());
-  }
+  const auto has_position = parse_position(*query, read);
+  if (!has_position) return tl::unexpected<Refusal>(has_position.error());
   const auto live = query->single("live");
   if (!live) return tl::unexpected<Refusal>(live.error());
   if (*live == "long-poll") {
@@ -136,7 +179,7 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   } else if (*live) {
     return refuse(400, fmt::format("invalid live mode '{}': use long-poll or sse", **live));
   }
-  if (*live && !*offset) return refuse(400, "a live read needs an offset");
+  if (*live && !*has_position) return refuse(400, "a live read needs an offset");
   if (read.live == Live::sse) {
     if (auto last = parse_last_event(fields, read); !last) {
       return tl::unexpected<Refusal>(last.error());
@@ -286,6 +329,12 @@ core::HttpResponse answer_facts(const ReadQuery& query, const stream::StreamFact
   headers.add("Cache-Control", "no-store");
   if (facts.config.ttl_s) headers.add(kTtl, std::to_string(*facts.config.ttl_s));
   if (!facts.config.expires_at.empty()) headers.add(kExpiresAt, facts.config.expires_at);
+  if (const auto ms = facts.retention.max_age_ms) {
+    headers.add(kRetentionSeconds, std::to_string(*ms / 1'000));
+  }
+  if (const auto bytes = facts.retention.max_bytes) {
+    headers.add(kRetentionBytes, std::to_string(*bytes));
+  }
   if (facts.closed) headers.add(kClosed, "true");
   return response;
 }

@@ -26,6 +26,7 @@ enum class ConfigKind : std::int8_t {
 };
 enum class ConfigSource : std::int8_t {
   topic = 1,
+  cluster = 3,
   server = 4,
   fallback = 5,
   broker_logger = 6,

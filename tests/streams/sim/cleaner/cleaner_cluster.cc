@@ -37,6 +37,7 @@ CleanerCluster::CleanerCluster(std::uint64_t seed, const Configure& configure) :
   drivers::EngineOptions engine = nodes.node(0).process().options().engine;
   engine.cleaner.interval = milliseconds(300);
   engine.cleaner.memory_bytes = 1U << 20;
+  if (seed % 2 == 0) engine.erase_within = seconds(4);
   engine.cleaner.worker = &*worker_;
   configure(world().random(), engine);
   for (std::size_t i = 0; i < nodes.size(); ++i) {

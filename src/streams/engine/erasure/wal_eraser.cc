@@ -1,0 +1,67 @@
+#include "streams/engine/erasure/wal_eraser.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace drivers {
+namespace {
+
+// An object chain deletes trimmed records only at the trim that follows a later record.
+constexpr int kTrimsPerErasure = 2;
+
+}  // namespace
+
+ports::Task<void> WalEraser::run() {
+  ports::Timers& timers = context_.ports.timers;
+  for (;;) {
+    co_await timers.sleep_until(timers.now() + context_.options.sweep_interval);
+    const stream::ErasureState state = context_.view()->erasure;
+    const bool has_reported = std::ranges::binary_search(state.erased_wals, context_.life.node);
+    if (!state.is_running() || has_reported) continue;
+    if (progress_.round != state.round) progress_ = {.round = state.round};
+    const core::Result<bool> is_done = co_await erase();
+    if (context_.is_stopping) co_return;
+    if (!is_done && !std::exchange(progress_.has_logged_failure, true)) {
+      context_.log_line("erasing the write-ahead log failed and will be retried: " +
+                        is_done.error().context);
+    }
+    if (!is_done || !*is_done) continue;
+    const stream::Command command = stream::ReportErasedWal{context_.life, state.round};
+    (void)co_await context_.ports.proposer.propose(command);
+  }
+}
+
+ports::Task<core::Result<bool>> WalEraser::erase() {
+  if (context_.is_stopping) co_return false;
+  CO_TRY_VOID(queue_.can_write());
+  if (!progress_.has_ended_segment) {
+    CO_TRY_VOID(co_await queue_.writer()->wal().end_segment());
+    progress_.has_ended_segment = true;
+  }
+  for (; progress_.trims < kTrimsPerErasure; ++progress_.trims) {
+    CO_TRY(const bool is_trimmed, co_await trim_all());
+    if (!is_trimmed) co_return false;
+  }
+  // An earlier WAL with corrupt records stays until an operator abandons it. It is spared.
+  co_return uploader_.trimmer().has_removed_earlier() || !context_.damaged_streams.empty();
+}
+
+/// Writes a record, and trims it together with all earlier ones.
+ports::Task<core::Result<bool>> WalEraser::trim_all() {
+  WalTrimmer& trimmer = uploader_.trimmer();
+  if (context_.is_stopping) co_return false;
+  if (!progress_.trim_until) {
+    CO_TRY_VOID(co_await queue_.writer()->write_filler());
+    progress_.trim_until = trimmer.next_sequence();
+  }
+  if (context_.is_stopping) co_return false;
+  if (!context_.active.dirty().empty()) CO_TRY_VOID(co_await uploader_.upload_now());
+  if (context_.is_stopping) co_return false;
+  co_await trimmer.trim();
+  const bool is_trimmed = trimmer.has_trimmed(*progress_.trim_until);
+  // After a failed deletion, only a later record makes the trimmer call the WAL again.
+  if (trimmer.first_sequence() >= *progress_.trim_until) progress_.trim_until.reset();
+  co_return is_trimmed;
+}
+
+}  // namespace drivers

@@ -1,0 +1,69 @@
+#include <fmt/format.h>
+
+#include "streams/http/routes/admin_sections.h"
+#include "streams/model/erasure/erasure_plan.h"
+#include "streams/model/erasure/erasure_report.h"
+#include "streams/model/features.h"
+#include "streams/model/rejection_text.h"
+#include "streams/node/node.h"
+
+namespace drivers {
+namespace {
+
+constexpr std::size_t kMaxErasureBody = 64;
+
+AdminJson erasure_json(const Engine& engine) {
+  const stream::ViewPtr view = engine.view();
+  const stream::ErasureState& state = view->erasure;
+  stream::ErasureReport report = stream::report_erasure(*view);
+  for (const EngineStatus::ObjectDamage& object : engine.status().damaged_objects()) {
+    if (!state.is_running() || report.waiting_for.size() >= stream::kMaxErasureEntries) break;
+    report.waiting_for.push_back("a repair of the data object " + object.name);
+  }
+  AdminJson spared = AdminJson::array();
+  for (const stream::SparedHolder& one : report.spared) {
+    spared.push_back({{"kind", one.kind}, {"name", one.name}, {"detail", one.detail}});
+  }
+  return {{"available", view->nodes.cluster.supports(stream::feature::kErasure)},
+          {"round", state.round},
+          {"finished_round", state.finished_round},
+          {"pending", state.has_removals || state.is_running()},
+          {"oldest_pending_ms", stream::erasure_age_ms(state, engine.now_ms())},
+          {"waiting_for", report.waiting_for},
+          {"spared", std::move(spared)},
+          {"unlisted_spared", report.unlisted}};
+}
+
+JsonTask get_erasure(AdminParts& parts, JsonRequest& /*request*/) {
+  co_return erasure_json(*parts.node->engine());
+}
+
+JsonTask post_erasure(AdminParts& parts, JsonRequest& request) {
+  const Engine& engine = *parts.node->engine();
+  if (!request.body.empty()) co_return body_must_be("{}");
+  CO_TRY_VOID(engine.view()->nodes.cluster.require(stream::feature::kErasure));
+  const stream::Command command = stream::BeginErasure{engine.life(), engine.now_ms()};
+  CO_TRY(const cmdlog::Outcome outcome, co_await engine.proposer().propose(command));
+  if (outcome.holds()) co_return erasure_json(engine);
+  co_return core::fail(
+      core::Errc::unavailable,
+      fmt::format("could not begin the erasure: {}", stream::rejection_text(outcome.verdict)));
+}
+
+}  // namespace
+
+AdminSection erasure_section() {
+  // clang-format off
+  return {"Erasure", {
+    {http::kRead, "/admin/erasure", http::kViewer, http::kNoBody, get_erasure,
+     "Returns the state of erasure, and what is spared although it may hold removed records.",
+     {.response = "ErasureStatus"}},
+    {http::kPost, "/admin/erasure", http::kOperator, kMaxErasureBody, post_erasure,
+     "Begins to erase all records that were removed so far. That is done when `finished_round` "
+     "has reached the `round` of this response.",
+     {.request = "{}", .response = "ErasureStatus"}},
+  }};
+  // clang-format on
+}
+
+}  // namespace drivers
