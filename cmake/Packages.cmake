@@ -28,6 +28,7 @@ pkg_check_modules(re2 REQUIRED IMPORTED_TARGET re2)
 pkg_check_modules(sodium REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(uv REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
+pkg_check_modules(cjose REQUIRED cjose)
 pkg_check_modules(jemalloc REQUIRED jemalloc)
 
 # Debian 12 has libraft 0.22 only in its backports: ./dev unpacks that package, and it is linked
@@ -56,7 +57,7 @@ target_link_libraries(packages INTERFACE
   nlohmann_json::nlohmann_json simdjson::simdjson pugixml::pugixml yaml-cpp prometheus-cpp::core
   OpenSSL::SSL OpenSSL::Crypto CURL::libcurl SQLiteCpp PostgreSQL::PostgreSQL ZLIB::ZLIB
   ${RAFT_LIBRARIES} PkgConfig::cbor PkgConfig::isal PkgConfig::zstd PkgConfig::lz4 PkgConfig::snappy PkgConfig::re2
-  PkgConfig::sodium PkgConfig::git2 PkgConfig::uv PkgConfig::archive)
+  PkgConfig::sodium PkgConfig::git2 PkgConfig::uv PkgConfig::archive ${cjose_LINK_LIBRARIES})
 
 # What executables allocate with, docs/internals/decisions/0011. Sanitizers bring an allocator of their own.
 add_library(allocator INTERFACE)

@@ -19,7 +19,7 @@ LIBRARY_PACKAGES=(libssl-dev libexpected-dev libfmt-dev libspdlog-dev nlohmann-j
   libsimdjson-dev libcli11-dev libcbor-dev libsqlite3-dev libsqlitecpp-dev libpq-dev libisal-dev
   prometheus-cpp-dev libjemalloc-dev libcurl4-openssl-dev libpugixml-dev zlib1g-dev libzstd-dev
   liblz4-dev libsnappy-dev libre2-dev libyaml-cpp-dev libsodium-dev libgit2-dev libuv1-dev
-  libarchive-dev)
+  libarchive-dev libcjose-dev libjansson-dev)
 if [ "$(system_name)" = debian-12 ]; then
   LIBRARY_PACKAGES+=(libboost1.81-dev)  # libraft: see need_raft.
   DOCKER_PACKAGES=(docker.io)

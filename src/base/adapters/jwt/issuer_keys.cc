@@ -1,0 +1,129 @@
+#include "base/adapters/jwt/issuer_keys.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <boost/asio/ip/address.hpp>
+#include <utility>
+
+#include "base/adapters/curl/curl_client.h"
+#include "base/core/url.h"
+
+namespace adapters {
+namespace {
+
+constexpr std::uint64_t kMaxJwksBytes = 1 << 20;  // Enough for every key with a certificate chain.
+constexpr core::Time kJwksTimeout = std::chrono::seconds(10);
+
+bool is_loopback_host(const std::string& host) {
+  boost::system::error_code error;
+  const auto address =
+      boost::asio::ip::make_address(std::string(core::split_address(host).host), error);
+  return host == "localhost" || (!error && address.is_loopback());
+}
+
+core::Result<std::string> fetch_jwks(CurlRequest request, const std::atomic<bool>& cancel) {
+  request.cancel = &cancel;
+  TRY(CurlResponse response, send_blocking(std::move(request)));
+  if (!response.problem.empty()) return core::fail(core::Errc::unavailable, response.brief_problem);
+  if (response.status == 200) return std::move(response.body);
+  return core::fail(core::Errc::unavailable,
+                    fmt::format("the server returned status {} instead of 200", response.status));
+}
+
+}  // namespace
+
+core::Result<JwksSource> jwks_source(const std::string& url, const std::string& ca_file) {
+  const auto origin = curl_origin(url);
+  const bool is_local = origin && is_loopback_host(origin->host);
+  if (!origin || (origin->scheme != "https" && !is_local)) {
+    return core::fail(
+        core::Errc::invalid,
+        "must be an https:// URL without a user name; http:// is allowed only on loopback");
+  }
+  CurlRequest request;
+  request.url = url;
+  request.max_response_bytes = kMaxJwksBytes;
+  request.timeout = kJwksTimeout;
+  request.ca_bundle = ca_file;
+  request.may_use_proxy = !is_local;
+  return JwksSource{url, [request](const auto& cancel) { return fetch_jwks(request, cancel); }};
+}
+
+IssuerKeys::IssuerKeys(std::vector<JwtPublicKey> configured, std::optional<JwksSource> source)
+    : configured_(std::move(configured)),
+      keys_(std::make_shared<const std::vector<JwtPublicKey>>(configured_)) {
+  if (source) thread_ = std::thread([this, from = std::move(*source)] { keep_refreshing(from); });
+}
+
+IssuerKeys::~IssuerKeys() {
+  if (!thread_.joinable()) return;
+  {
+    const std::scoped_lock lock(mutex_);
+    is_stopping_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+core::Result<void> IssuerKeys::verify(std::string_view jwt, std::string_view key_id) {
+  std::unique_lock lock(mutex_);
+  const auto keys = keys_;
+  const bool has_fetched = version() > 0;
+  lock.unlock();
+  bool is_key_known = !thread_.joinable();
+  for (const JwtPublicKey& key : *keys) {
+    const bool is_named = !key_id.empty() && key.id() == key_id;
+    if ((is_named || key_id.empty() || key.id().empty()) && key.has_signed(jwt)) return {};
+    is_key_known = is_key_known || is_named;
+  }
+  if (is_key_known) {
+    return core::fail(core::Errc::invalid, "the JWT's signature does not match its issuer's keys");
+  }
+  if (!has_fetched) {
+    return core::fail(core::Errc::unavailable,
+                      "this node has not yet fetched the keys of the JWT's issuer; retry shortly");
+  }
+  lock.lock();
+  is_refresh_wanted_ = true;
+  changed_.notify_all();
+  return core::fail(
+      core::Errc::not_found,
+      fmt::format("no key at the issuer's jwks_url matches the JWT (kid '{:.80}')", key_id));
+}
+
+core::Result<void> IssuerKeys::refresh(const JwksSource& source) {
+  TRY(std::string document, source.fetch(is_stopping_));
+  if (version() > 0 && document == document_) return {};
+  TRY(std::vector<JwtPublicKey> keys, JwtPublicKey::from_jwks(document));
+  spdlog::info("access: loaded {} JWT keys from {}", keys.size(), source.url);
+  document_ = std::move(document);
+  keys.insert(keys.end(), configured_.begin(), configured_.end());
+  const std::scoped_lock lock(mutex_);
+  keys_ = std::make_shared<const std::vector<JwtPublicKey>>(std::move(keys));
+  ++version_;
+  return {};
+}
+
+void IssuerKeys::keep_refreshing(const JwksSource& source) {
+  std::string logged_problem;
+  while (!is_stopping_) {
+    const auto refreshed = refresh(source);
+    const std::string problem = refreshed ? "" : refreshed.error().context;
+    if (!refreshed && problem != logged_problem && !is_stopping_) {
+      spdlog::warn(
+          "access: cannot fetch JWT keys from {}: {}; keeping the previous keys and retrying",
+          source.url, problem);
+    }
+    logged_problem = problem;
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, source.min_interval, [this] { return is_stopping_.load(); });
+    if (refreshed) {
+      changed_.wait_for(lock, source.refresh_interval - source.min_interval,
+                        [this] { return is_stopping_ || is_refresh_wanted_; });
+    }
+    is_refresh_wanted_ = false;
+  }
+}
+
+}  // namespace adapters
