@@ -48,7 +48,8 @@ Outcome apply(Nodes& nodes, const RegisterNode& command) {
                                                     .build = command.build,
                                                     .opened = opened,
                                                     .told_ms = told_ms,
-                                                    .kafka = command.kafka});
+                                                    .kafka = command.kafka,
+                                                    .kafka_external = command.kafka_external});
   return {.verdict = Verdict::applied, .value = core::raw(epoch)};
 }
 

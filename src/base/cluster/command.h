@@ -39,6 +39,10 @@ struct RegisterNode {
   std::uint32_t newest_format = kNewestFormat;
   std::string build{};  // For people.
   std::string kafka{};  // Where Kafka's clients reach it: HOST:PORT. Empty: nowhere.
+  /// HOST:PORT of the external Kafka listener; empty if there is none. Since stream format
+  /// level 11.
+  std::string kafka_external{};
+  static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const RegisterNode&) const = default;
 };
 

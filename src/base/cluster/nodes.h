@@ -31,6 +31,8 @@ struct NodeRow {
   std::uint64_t stuck_ms = 0;  // ...both.
   bool left = false;    // It fenced itself and left nothing behind that the log does not know.
   std::string kafka{};  // As RegisterNode says.
+  std::string kafka_external{};
+  static constexpr std::size_t kFieldsAtFirst = 15;
   bool operator==(const NodeRow&) const = default;
 };
 

@@ -10,17 +10,12 @@
 
 namespace drivers {
 
-namespace {
-
-/// Parses HOST:PORT, where the host may be in brackets.
 std::optional<kafka::Broker> broker_at(core::NodeId id, std::string_view address) {
   const core::AddressParts parts = core::split_address(address);
   const auto port = core::parse_number<std::int32_t>(parts.port.value_or(""));
   if (!port) return std::nullopt;
   return kafka::Broker{static_cast<std::int32_t>(raw(id)), std::string(parts.host), *port};
 }
-
-}  // namespace
 
 std::vector<kafka::Broker> kafka_brokers(const stream::View& view) {
   std::vector<kafka::Broker> found;

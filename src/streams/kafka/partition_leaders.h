@@ -3,12 +3,16 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "streams/model/state/view.h"
 #include "streams/protocol/kafka/produce.h"
 
 namespace drivers {
+
+/// Parses HOST:PORT, where the host may be in brackets.
+std::optional<kafka::Broker> broker_at(core::NodeId id, std::string_view address);
 
 /// Returns the live nodes that have a Kafka listener.
 std::vector<kafka::Broker> kafka_brokers(const stream::View& view);

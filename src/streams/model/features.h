@@ -28,7 +28,9 @@ inline constexpr auto kPartialBackups = since(11, "a backup of the readable reco
 inline constexpr auto kWalLengths = since(11, "detecting a truncated WAL");
 inline constexpr auto kOpeningAhead =
     since(11, "appending to an idle stream without the command log");
-inline constexpr auto kLimitedTokens = since(11, "an access token with an expiry or an exact grant");
+inline constexpr auto kExternalListener = since(11, "--kafka-external-listen");
+inline constexpr auto kLimitedTokens =
+    since(11, "an access token with an expiry or an exact grant");
 inline constexpr auto kStreamRetention = since(11, "retention of a stream or by default");
 
 }  // namespace stream::feature

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/ports/concurrency.h"
+#include "streams/model/features.h"
 #include "streams/model/rejection_text.h"
 
 namespace drivers {
@@ -13,13 +14,17 @@ namespace drivers {
 using ports::Task;
 
 Task<core::Result<core::Life>> Heartbeat::register_node() {
+  if (!options_.kafka_external.empty()) {
+    CO_TRY_VOID(proposer_.view()->nodes.cluster.require(stream::feature::kExternalListener));
+  }
   stream::Command command = cluster::RegisterNode{.node = options_.node,
                                                   .address = options_.address,
                                                   .slots = options_.slots,
                                                   .token = options_.token,
                                                   .newest_format = options_.newest_format,
                                                   .build = options_.build,
-                                                  .kafka = options_.kafka};
+                                                  .kafka = options_.kafka,
+                                                  .kafka_external = options_.kafka_external};
   CO_TRY(const cmdlog::Outcome outcome, co_await proposer_.propose_until_known(std::move(command)));
   if (!outcome.holds()) {
     co_return core::fail(core::Errc::invalid, why_refused(outcome.verdict));

@@ -16,7 +16,8 @@ struct HeartbeatOptions {
   core::NodeId node{};
   std::string address;  // Where clients reach this node.
   std::uint32_t slots = 1;
-  std::string kafka{};                                   // The same for Kafka's clients: HOST:PORT.
+  std::string kafka{};  // The same for Kafka's clients: HOST:PORT.
+  std::string kafka_external{};
   std::string build{};                                   // For people.
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads (rule P10).
   std::uint64_t token = 0;  // Drawn at random by each process: makes the registration repeatable.

@@ -144,6 +144,7 @@ void Node::make_heartbeat() {
   beating.node = options_.node;
   beating.address = options_.address;
   beating.kafka = options_.kafka;
+  beating.kafka_external = options_.kafka_external;
   beating.slots = options_.slots;
   beating.build = options_.build;
   beating.newest_format = options_.newest_format;

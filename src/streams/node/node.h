@@ -40,6 +40,7 @@ struct NodeOptions {
   std::string label;    // `--cluster-id`.
   std::string address;  // Where clients, and redirects, reach it.
   std::string kafka{};  // The same for Kafka's protocol, HOST:PORT; empty: it does not serve that.
+  std::string kafka_external{};  // HOST:PORT of the external Kafka listener, or empty.
   std::uint32_t slots = 1;
   std::string build{};
   /// That this build reads. Tests of upgrades say that it is another one.

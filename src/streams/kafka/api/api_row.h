@@ -8,6 +8,7 @@
 
 #include "streams/kafka/answer_errors.h"
 #include "streams/kafka/api/access_rules.h"
+#include "streams/kafka/api/external_addresses.h"
 #include "streams/kafka/api/kafka_exchange.h"
 #include "streams/kafka/kafka_reply.h"
 
@@ -94,6 +95,10 @@ class RowExchange final : public KafkaExchange {
       return store_response((service_of(kHandle, services).*kHandle)(std::move(request_)),
                             response_);
     }
+  }
+
+  void use_external_addresses(const stream::View& view) override {
+    set_external_addresses(view, response_);
   }
 
   ports::FrameReply finish(KafkaApiMeter& meter) override {

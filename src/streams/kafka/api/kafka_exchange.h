@@ -41,6 +41,8 @@ class KafkaExchange {
   /// network thread.
   virtual bool admit(const stream::View* view) = 0;
   virtual ports::Task<void> handle(const KafkaServices& services) = 0;
+  /// Rewrites the brokers in the handler's response for a client of the external listener.
+  virtual void use_external_addresses(const stream::View& view) = 0;
   /// Filters the response by the access rule, counts its errors and encodes it.
   virtual ports::FrameReply finish(KafkaApiMeter& meter) = 0;
 };
