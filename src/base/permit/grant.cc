@@ -30,6 +30,7 @@ bool covers(const Grant& grant, const Need& need) {
   if (is_over_names(grant.right) != is_over_names(need.right)) return false;
   if (!is_over_names(grant.right)) return need.right == grant.right || need.right == Right::view;
   if (!need.name.starts_with(grant.prefix)) return false;
+  if (grant.is_exact && (need.is_prefix || need.name != grant.prefix)) return false;
   return need.right == grant.right || need.right == Right::see || grant.right == Right::manage;
 }
 
@@ -40,23 +41,27 @@ bool is_over_names(Right right) {
 }
 
 core::Result<Grant> parse_grant(std::string_view text) {
-  const std::size_t colon = text.find(':');
-  const std::string_view name = text.substr(0, colon);
+  const std::size_t separator = text.find_first_of(":=");
+  const std::string_view name = text.substr(0, separator);
   const auto word = std::find_if(kWords.begin(), kWords.end(),
                                  [name](const Word& one) { return one.text == name; });
-  const bool has_prefix = colon != std::string_view::npos;
-  if (word == kWords.end() || word->right == Right::see || word->has_names != has_prefix) {
+  const bool has_prefix = separator != std::string_view::npos;
+  const bool is_exact = has_prefix && text[separator] == '=';
+  const std::string_view prefix = has_prefix ? text.substr(separator + 1) : "";
+  if (word == kWords.end() || word->right == Right::see || word->has_names != has_prefix ||
+      (is_exact && prefix.empty())) {
     return core::fail(core::Errc::invalid,
                       std::string(text) +
                           ": must be viewer, operator, admin, read:PREFIX, append:PREFIX or "
-                          "manage:PREFIX");
+                          "manage:PREFIX, or read=NAME, append=NAME or manage=NAME for one name");
   }
-  return Grant{word->right, has_prefix ? std::string(text.substr(colon + 1)) : std::string()};
+  return Grant{word->right, std::string(prefix), is_exact};
 }
 
 std::string text_of(const Grant& grant) {
   const Word& word = word_of(grant.right);
-  return std::string(word.text) + (word.has_names ? ":" + grant.prefix : "");
+  if (!word.has_names) return std::string(word.text);
+  return std::string(word.text) + (grant.is_exact ? "=" : ":") + grant.prefix;
 }
 
 std::string text_of(const std::vector<Grant>& grants) {
@@ -73,7 +78,8 @@ bool is_granted(const std::vector<Grant>& grants, const Need& need) {
 std::vector<std::string> prefixes_of(const std::vector<Grant>& grants, Right right) {
   std::vector<std::string> prefixes;
   for (const Grant& grant : grants) {
-    if (covers(grant, {right, grant.prefix})) prefixes.push_back(grant.prefix);
+    if (!covers(grant, {right, grant.prefix})) continue;
+    prefixes.push_back(grant.is_exact ? grant.prefix + "\n" : grant.prefix);
   }
   return prefixes;
 }

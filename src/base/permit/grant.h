@@ -25,12 +25,14 @@ bool is_over_names(Right right);
 
 struct Grant {
   Right right;
-  std::string prefix{};  // Of the names that it is about.
+  std::string prefix{};   // Of the names that it is about.
+  bool is_exact = false;  // `prefix` is the only name that the grant covers.
   bool operator==(const Grant&) const = default;
 };
 
 /// `viewer`, `operator`, `admin`, or `read:PREFIX`, `append:PREFIX`, `manage:PREFIX`, where nothing
-/// after the colon means all names. invalid: with the value and the rule.
+/// after the colon means all names. `read=NAME`, `append=NAME` and `manage=NAME` are exact grants.
+/// invalid: with the value and the rule.
 core::Result<Grant> parse_grant(std::string_view text);
 std::string text_of(const Grant& grant);
 
@@ -40,6 +42,7 @@ std::string text_of(const std::vector<Grant>& grants);
 struct Need {
   Right right;
   std::string name{};
+  bool is_prefix = false;  // The request covers every name that starts with `name`.
   bool operator==(const Need&) const = default;
 };
 
@@ -47,7 +50,7 @@ struct Need {
 bool is_granted(const std::vector<Grant>& grants, const Need& need);
 
 /// Whoever has these grants may have what needs this right over a name that begins with one of
-/// these.
+/// these. The entry of an exact grant ends with a newline, so append one to the name first.
 std::vector<std::string> prefixes_of(const std::vector<Grant>& grants, Right right);
 
 /// `manage orders/eu`, for people.

@@ -1,5 +1,8 @@
 #include "base/permit/token.h"
 
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -14,6 +17,10 @@ constexpr std::size_t kMostName = 64;
 constexpr std::size_t kMostFieldBytes = 1024;  // What the command log takes.
 constexpr std::uint32_t kMostRounds = 1'000'000;
 constexpr const char* kGrants = "grants";
+// Older releases ignore unknown fields. A token with an expiry has its grants under another name,
+// so that those releases reject the token instead of accepting it forever.
+constexpr const char* kExpiringGrants = "expiring-grants";
+constexpr const char* kExpiry = "expires-at-ms";
 constexpr const char* kDigest = "sha-256";
 constexpr const char* kScram256 = "scram-sha-256";
 constexpr const char* kScram512 = "scram-sha-512";
@@ -55,7 +62,30 @@ core::Result<std::string> field(const TokenFields& fields, const char* name) {
   return found->second;
 }
 
+core::Result<core::WallMs> parse_expiry(const TokenFields& fields) {
+  TRY(const std::string text, field(fields, kExpiry));
+  const auto at_ms = core::parse_number<core::WallMs>(text);
+  if (at_ms && *at_ms > 0 && *at_ms <= kMaxExpiryMs) return *at_ms;
+  return core::fail(core::Errc::invalid,
+                    fmt::format("'{}' is '{}', but must be milliseconds since 1970, from 1 to {}",
+                                kExpiry, text, kMaxExpiryMs));
+}
+
 }  // namespace
+
+std::string expiry_text(const Token& token) {
+  const std::time_t seconds = token.expires_at_ms.value_or(0) / 1000;
+  return fmt::format("{:%Y-%m-%dT%H:%M:%S}Z", fmt::gmtime(seconds));
+}
+
+std::string expiry_message(const Token& token) {
+  return fmt::format("the access token '{}' expired at {}; use a new one", token.name,
+                     expiry_text(token));
+}
+
+bool is_limited(const Token& token) {
+  return token.expires_at_ms || std::ranges::any_of(token.grants, &Grant::is_exact);
+}
 
 const char* broken_name_rule(std::string_view name) {
   const bool is_good = std::all_of(name.begin(), name.end(), [](char c) {
@@ -95,10 +125,12 @@ const Token* holder_of(const Tokens& tokens, const Claim& claim) {
 TokenFields fields_of(const Token& token) {
   std::string grants;
   for (const Grant& grant : token.grants) grants += text_of(grant) + "\n";
-  return {{kGrants, grants},
-          {kDigest, core::to_base64(token.digest)},
-          {kScram256, text_of(token.scram_sha256)},
-          {kScram512, text_of(token.scram_sha512)}};
+  TokenFields fields{{token.expires_at_ms ? kExpiringGrants : kGrants, grants},
+                     {kDigest, core::to_base64(token.digest)},
+                     {kScram256, text_of(token.scram_sha256)},
+                     {kScram512, text_of(token.scram_sha512)}};
+  if (token.expires_at_ms) fields[kExpiry] = std::to_string(*token.expires_at_ms);
+  return fields;
 }
 
 core::Result<Token> parse_token(std::string name, const TokenFields& fields) {
@@ -106,7 +138,11 @@ core::Result<Token> parse_token(std::string name, const TokenFields& fields) {
     return core::fail(core::Errc::invalid, "'" + name + "': " + rule);
   }
   Token token{std::move(name), {}};
-  TRY(const std::string grants, field(fields, kGrants));
+  const bool is_expiring = fields.contains(kExpiringGrants);
+  if (is_expiring || fields.contains(kExpiry)) {
+    TRY(token.expires_at_ms, parse_expiry(fields));
+  }
+  TRY(const std::string grants, field(fields, is_expiring ? kExpiringGrants : kGrants));
   for (std::string_view rest = grants; !rest.empty();) {
     TRY(Grant grant, parse_grant(cut(rest, '\n')));
     token.grants.push_back(std::move(grant));

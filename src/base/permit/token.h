@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/core/time.h"
 #include "base/permit/grant.h"
 #include "base/permit/secret.h"
 
@@ -21,8 +22,26 @@ struct Token {
   std::string digest{};      // SHA-256 of the secret, which is too long to be guessed.
   ScramKeys scram_sha256{};  // Of the secret, for clients that prove that they know it.
   ScramKeys scram_sha512{};
+  std::optional<core::WallMs> expires_at_ms{};
+  bool is_jwt = false;  // It stands for a verified JWT, so it has no secret and is not stored.
   bool operator==(const Token&) const = default;
 };
+
+/// The end of the year 9999, which is the last time that RFC 3339 can express.
+inline constexpr core::WallMs kMaxExpiryMs = 253'402'300'799'999;
+
+inline bool is_expired(const Token& token, core::WallMs now_ms) {
+  return token.expires_at_ms && *token.expires_at_ms <= now_ms;
+}
+
+/// Returns the expiry in RFC 3339 format. The token must have one.
+std::string expiry_text(const Token& token);
+
+/// Explains to a client that its token has expired.
+std::string expiry_message(const Token& token);
+
+/// Whether the token has an expiry or an exact grant, which older releases cannot read.
+bool is_limited(const Token& token);
 
 using Tokens = std::map<std::string, Token, std::less<>>;
 

@@ -27,6 +27,11 @@ void AccessTokens::update(const container::State& state) {
 }
 
 ports::Task<core::Result<void>> AccessKeeper::add(permit::Token token) {
+  if (token.expires_at_ms) {
+    co_return fail(Errc::invalid,
+                   "the access tokens of a container cluster cannot expire; omit --expires-in, and "
+                   "revoke the token with `clouduler token rm`");
+  }
   for (const permit::Grant& grant : token.grants) {
     const bool is_ours =
         grant.right == Right::view || grant.right == Right::operate || grant.right == Right::admin;

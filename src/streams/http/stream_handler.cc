@@ -152,7 +152,7 @@ RouteSection<ServeThread> stream_section() {
     {http::kGet, kStream, Grant(read), http::kNoBody, named<stream_ops::read_stream>,
      "Reads from an offset, or waits for new records.",
      {.query = R"({offset?:str, live?:'long-poll'|'sse', cursor?:str, max_bytes?:uint,
-        encoding?:'base64'})",
+        encoding?:'base64', access_token?:str})",
       .headers = "{If-None-Match?:str, Last-Event-ID?:str}",
       .response = "@*/*", .statuses = "200 204 304 410"}},
     {http::kHead, kStream, Grant(see), http::kNoBody, named<stream_ops::describe_stream>,
@@ -205,7 +205,7 @@ std::vector<permit::Need> stream_needs(const core::HttpRequest& request,
   if (!permit::is_over_names(*right)) return {{*right}};
   if (roots.is_root(target.path)) {
     const auto wanted = durable::parse_list(target.query);
-    return {{*right, wanted ? wanted->prefix : ""}};
+    return {{*right, wanted ? wanted->prefix : "", true}};
   }
   if (right == Right::append) {
     const auto trim = durable::parse_trim(target.query, request);

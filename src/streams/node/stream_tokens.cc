@@ -37,6 +37,9 @@ ports::Task<core::Result<void>> StreamTokenKeeper::add(permit::Token token) {
   }
   const stream::ViewPtr view = engine_.view();
   CO_TRY_VOID(view->nodes.cluster.require(stream::feature::kAccessTokens));
+  if (permit::is_limited(token)) {
+    CO_TRY_VOID(view->nodes.cluster.require(stream::feature::kLimitedTokens));
+  }
   std::string name = std::string(kTokenStreams) + token.name;
   if (const stream::StreamRow* row = view->find(name)) {
     if (row->topic) {

@@ -47,16 +47,29 @@ TEST(GrantTest, WhoReadsDoesNotAppendAndTheOtherWayRound) {
   EXPECT_FALSE(may("append:a", Right::manage, "a"));
 }
 
+TEST(GrantTest, AnExactGrantCoversOneNameAndNoListing) {
+  EXPECT_TRUE(may("read=chat/1", Right::read, "chat/1"));
+  EXPECT_TRUE(may("manage=chat/1", Right::append, "chat/1"));
+  for (const char* name : {"chat/10", "chat/1/a", "chat/", ""}) {
+    EXPECT_FALSE(may("manage=chat/1", Right::see, name)) << name;
+  }
+  const Need listing{Right::see, "chat/1", true};
+  EXPECT_FALSE(is_granted({*parse_grant("read=chat/1")}, listing));
+  EXPECT_TRUE(is_granted({*parse_grant("read:chat/1")}, listing));
+}
+
 TEST(GrantTest, NothingIsGrantedByNothing) {
   EXPECT_FALSE(is_granted({}, {Right::view}));
   EXPECT_FALSE(is_granted({}, {Right::see}));
 }
 
 TEST(GrantTest, ItsTextComesBack) {
-  for (const char* text : {"viewer", "operator", "admin", "read:", "append:a b/", "manage:a:b"}) {
+  for (const char* text : {"viewer", "operator", "admin", "read:", "append:a b/", "manage:a:b",
+                           "read:a=b", "read=a:b"}) {
     EXPECT_EQ(text_of(*parse_grant(text)), text);
   }
-  for (const char* bad : {"", "read", "viewer:a", "see:a", "Read:", "root", ":"}) {
+  for (const char* bad :
+       {"", "read", "viewer:a", "see:a", "Read:", "root", ":", "read=", "admin=a"}) {
     const auto refused = parse_grant(bad);
     ASSERT_FALSE(refused) << bad;
     EXPECT_TRUE(refused.error().context.starts_with(std::string(bad) + ": must be viewer, "));

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/core/encoding/codec.h"
+#include "tests/base/support/golden.h"
+
 namespace permit {
 namespace {
 
@@ -33,6 +36,27 @@ TEST(TokenTest, WhatIsKeptComesBackAndHasNoSecret) {
   EXPECT_EQ(fields.at("sha-256"), "K7gNU3sdo+OL0wNhqoVWhr3g6s1xYv72ol/pe/Unols=");
   for (const auto& [name, value] : fields) EXPECT_EQ(value.find("secret"), std::string::npos);
   EXPECT_EQ(*parse_token("web", fields), sample());
+}
+
+TEST(TokenTest, ALimitedTokenKeepsItsEncodingAndLacksTheFieldThatOlderReleasesRequire) {
+  Token token = sample();
+  EXPECT_FALSE(is_limited(token));
+  token.grants.push_back({Right::append, "jobs/7", true});
+  EXPECT_TRUE(is_limited(token));
+  token.expires_at_ms = 1'800'000'000'999;
+  EXPECT_EQ(expiry_text(token), "2027-01-15T08:00:00Z");
+  const std::string written = core::encoded(fields_of(token));
+  const std::string bytes = tests::golden("streams/limited_token_11.bin", written);
+  EXPECT_EQ(bytes, written);
+  TokenFields fields = core::decoded<TokenFields>(bytes).value();
+  EXPECT_EQ(parse_token("web", fields).value(), token);
+  EXPECT_FALSE(fields.contains("grants"));
+  for (const char* invalid : {"", "0", "-1", "soon", "253402300800000"}) {
+    fields["expires-at-ms"] = invalid;
+    EXPECT_FALSE(parse_token("web", fields)) << invalid;
+  }
+  fields.erase("expires-at-ms");
+  EXPECT_EQ(parse_token("web", fields).error().context, "'expires-at-ms' is missing");
 }
 
 TEST(TokenTest, WhatMakesNoSenseIsRefusedWithTheReason) {

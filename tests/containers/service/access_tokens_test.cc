@@ -58,6 +58,13 @@ TEST_F(AccessTokensTest, AGrantOverStreamsMeansNothingHere) {
   EXPECT_TRUE(service.view()->access.empty());
 }
 
+TEST_F(AccessTokensTest, ATokenWithAnExpiryIsRefused) {
+  permit::Token expiring = token("ops", Right::operate);
+  expiring.expires_at_ms = 1;
+  EXPECT_NE(outcome_of(keeper.add(expiring)).find("cannot expire"), std::string::npos);
+  EXPECT_TRUE(service.view()->access.empty());
+}
+
 TEST_F(AccessTokensTest, ATokenThatMakesNoSenseHarmsNoOther) {
   service.world.apply(container::GrantAccess{.name = "odd", .fields = {{"grants", "king"}}});
   EXPECT_EQ(outcome_of(keeper.add(token("ops", Right::operate))), "");

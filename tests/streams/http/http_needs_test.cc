@@ -45,9 +45,9 @@ TEST(HttpNeedsTest, ATrimIsNoAppend) {
 }
 
 TEST(HttpNeedsTest, AListNeedsAllThatItMayShow) {
-  EXPECT_EQ(of_streams(HttpMethod::get, "/v1/stream/"), (Needs{{Right::see, ""}}));
+  EXPECT_EQ(of_streams(HttpMethod::get, "/v1/stream/"), (Needs{{Right::see, "", true}}));
   EXPECT_EQ(of_streams(HttpMethod::get, "/v1/stream/?prefix=orders/"),
-            (Needs{{Right::see, "orders/"}}));
+            (Needs{{Right::see, "orders/", true}}));
 }
 
 TEST(HttpNeedsTest, AForkNeedsItsSourceAsWell) {

@@ -47,17 +47,17 @@ bool rule_applies(const AclRule& rule, Right granted) {
   return rule.right == granted;
 }
 
-kafka::AclResource acl_resource(AclResourceType type, const std::string& prefix) {
+kafka::AclResource acl_resource(AclResourceType type, const permit::Grant& grant) {
   if (type == AclResourceType::cluster) return {type, AclPattern::literal, "kafka-cluster"};
-  if (prefix.empty()) return {type, AclPattern::literal, std::string(kafka::kAclWildcard)};
-  return {type, AclPattern::prefixed, prefix};
+  if (grant.prefix.empty()) return {type, AclPattern::literal, std::string(kafka::kAclWildcard)};
+  return {type, grant.is_exact ? AclPattern::literal : AclPattern::prefixed, grant.prefix};
 }
 
 void add_acls_of(const permit::Token& token, const kafka::AclFilter& filter, kafka::Acls& acls) {
   for (const permit::Grant& grant : token.grants) {
     for (const AclRule& rule : kAclRules) {
       if (!rule_applies(rule, grant.right)) continue;
-      const kafka::AclResource resource = acl_resource(rule.type, grant.prefix);
+      const kafka::AclResource resource = acl_resource(rule.type, grant);
       kafka::AclEntry entry{"User:" + token.name, rule.operation};
       if (filter.matches(resource) && filter.matches(entry)) {
         acls.entries[resource].insert(std::move(entry));

@@ -13,9 +13,10 @@ std::vector<std::string> matches_of(const TopicPattern& pattern,
   std::vector<std::string> found;
   const RE2 expression(pattern.text, RE2::Quiet);
   for (const std::string& topic : topics) {
+    const std::string terminated = topic + "\n";  // A prefix that ends so is an exact name.
     const bool is_readable =
         std::any_of(pattern.prefixes.begin(), pattern.prefixes.end(),
-                    [&topic](const std::string& prefix) { return topic.starts_with(prefix); });
+                    [&](const std::string& prefix) { return terminated.starts_with(prefix); });
     if (is_readable && RE2::FullMatch(topic, expression)) found.push_back(topic);
   }
   return found;
