@@ -112,6 +112,10 @@ Findings check_stream_node(const ServeOptions& options) {
     findings.push_back(judge_port("kafka port", inspect_port(*options.kafka_listen),
                                   "--kafka-listen", options.is_kafka_optional));
   }
+  if (options.kafka_external_listen) {
+    findings.push_back(judge_port("external port", inspect_port(*options.kafka_external_listen),
+                                  "--kafka-external-listen", false));
+  }
   StoreChecks stores(findings);
   if (options.meta.postgres) {
     stores.postgres(*options.meta.postgres);

@@ -55,10 +55,14 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     const TokenBook::TokensPtr tokens = door_.book_.tokens();
     const KafkaSender sender{who_->grants, door_.book_.refusals().lacking, who_->name,
                              tokens.get()};
-    co_return co_await door_.handler_.handle_for(&sender, std::move(frame), from);
+    co_return co_await door_.handler_.handle_for(&sender, door_.listener_, std::move(frame), from);
   }
 
   bool must_close() override {
+    if (who_ && who_->expires_at_ms && permit::is_expired(*who_, door_.clock_.wall_now())) {
+      spdlog::info("closing a Kafka connection: access token '{}' has expired", who_->name);
+      return true;
+    }
     if (!who_ || door_.book_.accepts(*who_)) return false;
     spdlog::warn("closing a Kafka connection: access token '{}' was revoked", who_->name);
     return true;
@@ -96,9 +100,12 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     }
     const auto said = co_await hear(*words);
     if (said) {
-      kafka::write_sasl_words(out, header.version, ErrorCode::none, "", *said);
+      kafka::write_sasl_words(out, header.version, ErrorCode::none, "", *said,
+                              session_lifetime_ms());
       co_return reply_of(out);
     }
+    // Clients retry after a closed connection, but not after an authentication error.
+    if (said.error().code == core::Errc::unavailable) co_return close(said.error().context);
     kafka::write_sasl_words(out, header.version, kafka::kAuthenticationFailed, said.error().context,
                             "");
     FrameReply reply = reply_of(out);
@@ -117,17 +124,32 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     co_return reply;
   }
 
+  /// Lets a client renew its credential before the connection is closed (KIP-368).
+  std::int64_t session_lifetime_ms() const {
+    if (!talk_ || !talk_->holder() || !who_->expires_at_ms) return 0;
+    // The Java client converts the lifetime to nanoseconds, which must not overflow.
+    constexpr std::int64_t kMaxLifetimeMs = std::int64_t{366} * 24 * 3600 * 1000;
+    return std::clamp<std::int64_t>(*who_->expires_at_ms - door_.clock_.wall_now(), 1,
+                                    kMaxLifetimeMs);
+  }
+
   /// What is answered. A wrong word costs a pause, and the talk is over.
   Task<core::Result<std::string>> hear(std::string_view words) {
-    auto said = talk_->hear(words, *door_.book_.tokens());
+    auto said = talk_->hear(words, door_.book_, door_.clock_.wall_now());
+    if (!said) {
+      ports::asio::steady_timer pause(co_await ports::asio::this_coro::executor, kPause);
+      co_await pause.async_wait(ports::asio::as_tuple(ports::asio::use_awaitable));
+      // The key of a JWT may have arrived during the pause.
+      if (said.error().code != core::Errc::invalid) {
+        said = talk_->hear(words, door_.book_, door_.clock_.wall_now());
+      }
+    }
     if (said) {
       if (talk_->holder()) who_ = talk_->holder();
       co_return said;
     }
     talk_.reset();
     door_.book_.refusals().wrong.fetch_add(1, std::memory_order_relaxed);
-    ports::asio::steady_timer pause(co_await ports::asio::this_coro::executor, kPause);
-    co_await pause.async_wait(ports::asio::as_tuple(ports::asio::use_awaitable));
     co_return said;
   }
 

@@ -16,8 +16,14 @@ namespace drivers {
 class KafkaDoor final : public ports::FrameHandler {
  public:
   /// `secret`: chance, of this node alone.
-  KafkaDoor(KafkaHandler& handler, const TokenBook& book, std::string secret)
-      : handler_(handler), book_(book), secret_(std::move(secret)) {}
+  /// Only wall_now() of `clock` is used, from any thread.
+  KafkaDoor(KafkaHandler& handler, KafkaListener listener, const TokenBook& book,
+            const ports::Timers& clock, std::string secret)
+      : handler_(handler),
+        listener_(listener),
+        book_(book),
+        clock_(clock),
+        secret_(std::move(secret)) {}
 
   std::unique_ptr<ports::FrameHandler> admit() override;
   ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override;
@@ -27,7 +33,9 @@ class KafkaDoor final : public ports::FrameHandler {
   class Guest;
 
   KafkaHandler& handler_;
+  const KafkaListener listener_;
   const TokenBook& book_;
+  const ports::Timers& clock_;
   const std::string secret_;
   std::atomic<std::uint64_t> guests_{0};
 };

@@ -34,11 +34,11 @@ bool KafkaHandler::may_overlap(const core::Bytes& frame) const {
 }
 
 Task<FrameReply> KafkaHandler::handle(core::Bytes frame, const std::string& from) {
-  return handle_for(nullptr, std::move(frame), from);
+  return handle_for(nullptr, KafkaListener::first, std::move(frame), from);
 }
 
-Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes frame,
-                                          const std::string& from) {
+Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaListener listener,
+                                          core::Bytes frame, const std::string& from) {
   auto read = kafka::read_header(frame.view(), kafka_apis());
   if (!read) {
     spdlog::warn("closing a Kafka connection: {}", read.error().context);
@@ -70,7 +70,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
   }
   KafkaExchange& exchange = **decoded;
   if (exchange.needs_logic_thread()) {
-    co_await ports::run_on(logic_, serve_on_logic(exchange));
+    co_await ports::run_on(logic_, serve_on_logic(exchange, listener));
   } else if (exchange.admit(nullptr)) {
     co_await exchange.handle(services_);
   }
@@ -78,9 +78,10 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, core::Bytes
 }
 
 /// Nothing suspends between the access rule and the start of the handler, so both see one view.
-Task<void> KafkaHandler::serve_on_logic(KafkaExchange& exchange) {
+Task<void> KafkaHandler::serve_on_logic(KafkaExchange& exchange, KafkaListener listener) {
   const bool is_admitted = exchange.admit(engine_.view().get());
   if (is_admitted) co_await exchange.handle(services_);
+  if (listener == KafkaListener::external) exchange.use_external_addresses(*engine_.view());
 }
 
 }  // namespace drivers

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "streams/kafka/admin/cluster_reports.h"
@@ -14,6 +16,9 @@
 
 namespace drivers {
 
+/// The listener on which a request arrived. It selects the broker addresses in the response.
+enum class KafkaListener : std::uint8_t { first, external };
+
 /// Serves requests by the table of APIs. It decodes and encodes on the connection's thread, and
 /// runs the services on the logic thread. It must outlive the server that calls it.
 class KafkaHandler final : public ports::FrameHandler {
@@ -25,8 +30,8 @@ class KafkaHandler final : public ports::FrameHandler {
   /// Serves a request without authorization.
   ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override;
   /// `sender` must outlive the call. A null sender has every right.
-  ports::Task<ports::FrameReply> handle_for(const KafkaSender* sender, core::Bytes frame,
-                                            const std::string& from);
+  ports::Task<ports::FrameReply> handle_for(const KafkaSender* sender, KafkaListener listener,
+                                            core::Bytes frame, const std::string& from);
 
   /// Producers send on while earlier batches are being made durable.
   bool may_overlap(const core::Bytes& frame) const override;
@@ -39,7 +44,7 @@ class KafkaHandler final : public ports::FrameHandler {
  private:
   static constexpr std::size_t kMostFetched = std::size_t{256} << 20;  // And not sent yet.
 
-  ports::Task<void> serve_on_logic(KafkaExchange& exchange);
+  ports::Task<void> serve_on_logic(KafkaExchange& exchange, KafkaListener listener);
 
   Engine& engine_;
   ClusterReports reports_;
@@ -49,6 +54,22 @@ class KafkaHandler final : public ports::FrameHandler {
   const std::size_t max_batch_;
   FetchRoom fetched_{kMostFetched};
   std::vector<KafkaApiMeter> meters_;
+};
+
+/// Serves the requests of one listener without authorization.
+class OpenKafkaListener final : public ports::FrameHandler {
+ public:
+  OpenKafkaListener(KafkaHandler& handler, KafkaListener listener)
+      : handler_(handler), listener_(listener) {}
+
+  ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override {
+    return handler_.handle_for(nullptr, listener_, std::move(frame), from);
+  }
+  bool may_overlap(const core::Bytes& frame) const override { return handler_.may_overlap(frame); }
+
+ private:
+  KafkaHandler& handler_;
+  const KafkaListener listener_;
 };
 
 }  // namespace drivers

@@ -2,28 +2,32 @@
 
 #include <utility>
 
+#include "streams/protocol/kafka/sasl.h"
+
 namespace drivers {
 namespace {
 
 constexpr std::string_view kPlain = "PLAIN";
 constexpr std::string_view kScram256 = "SCRAM-SHA-256";
 constexpr std::string_view kScram512 = "SCRAM-SHA-512";
+constexpr std::string_view kOauthBearer = "OAUTHBEARER";
 constexpr const char* kWrong = "authentication failed: invalid user name or password";
 
 std::optional<permit::Hash> hash_of(std::string_view mechanism) {
-  if (mechanism == kPlain) return std::nullopt;
+  if (mechanism == kPlain || mechanism == kOauthBearer) return std::nullopt;
   return mechanism == kScram512 ? permit::Hash::sha512 : permit::Hash::sha256;
 }
 
 }  // namespace
 
 const std::vector<std::string_view>& SaslTalk::mechanisms() {
-  static const std::vector<std::string_view> all{kPlain, kScram256, kScram512};
+  static const std::vector<std::string_view> all{kPlain, kScram256, kScram512, kOauthBearer};
   return all;
 }
 
 SaslTalk::SaslTalk(std::string_view mechanism, std::string nonce, std::string_view secret)
-    : hash_(hash_of(mechanism)),
+    : is_bearer_(mechanism == kOauthBearer),
+      hash_(hash_of(mechanism)),
       scram_(hash_.value_or(permit::Hash::sha256), std::move(nonce)),
       secret_(secret) {}
 
@@ -43,8 +47,27 @@ core::Result<std::string> SaslTalk::hear_plain(std::string_view words,
   return std::string();
 }
 
-core::Result<std::string> SaslTalk::hear(std::string_view words, const permit::Tokens& tokens) {
-  if (!hash_) return hear_plain(words, tokens);
+core::Result<std::string> SaslTalk::hear_bearer(std::string_view words, const TokenBook& book,
+                                                core::WallMs now_ms) {
+  TRY(const std::string_view credential, kafka::read_oauth_bearer(words));
+  TRY(const auto token, book.authenticate(credential, now_ms));
+  holder_ = *token;
+  return std::string();
+}
+
+core::Result<std::string> SaslTalk::hear(std::string_view words, const TokenBook& book,
+                                         core::WallMs now_ms) {
+  const TokenBook::TokensPtr tokens = book.tokens();
+  const auto by_password = hash_ ? &SaslTalk::hear_scram : &SaslTalk::hear_plain;
+  auto reply = is_bearer_ ? hear_bearer(words, book, now_ms) : (this->*by_password)(words, *tokens);
+  if (!holder_ || !permit::is_expired(*holder_, now_ms)) return reply;
+  const std::string message = permit::expiry_message(*holder_);
+  holder_.reset();
+  return core::fail(core::Errc::invalid, message);
+}
+
+core::Result<std::string> SaslTalk::hear_scram(std::string_view words,
+                                               const permit::Tokens& tokens) {
   if (!has_begun_) {
     has_begun_ = true;
     TRY(const std::string name, scram_.hear_first(words));

@@ -21,6 +21,19 @@ TEST(TokenBookTest, AWatchFiresOnceAndOnlyForItsOwnToken) {
   EXPECT_EQ(calls, 1);
 }
 
+TEST(TokenBookTest, AWatchOfAJwtFiresOnlyAtItsExpiry) {
+  const permit::Token jwt{.name = "jwt:a#b", .grants = {}, .expires_at_ms = 10, .is_jwt = true};
+  TokenBook book;
+  int calls = 0;
+  const TokenBook::Watch watch(book, jwt, [&calls] { ++calls; });
+  book.replace({{"a", kFirst}});
+  book.expire(9);
+  EXPECT_EQ(calls, 0);
+  book.expire(10);
+  book.expire(11);
+  EXPECT_EQ(calls, 1);
+}
+
 TEST(TokenBookTest, AWatchOfARevokedTokenFiresAtOnce) {
   const TokenBook book;
   int calls = 0;

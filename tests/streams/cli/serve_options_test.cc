@@ -286,6 +286,19 @@ TEST(ServeOptionsTest, WhoComesFromElsewhereIsAskedForAToken) {
             std::string::npos);
 }
 
+TEST(ServeOptionsTest, InvalidExternalListenersAndAnonymousPrefixesAreRefused) {
+  const std::vector<std::pair<Given, std::string>> cases{
+      {{{"kafka-external-advertise", "a:1"}}, "requires --kafka-external-listen"},
+      {{{"kafka-external-listen", "127.0.0.1:9092"}}, "must differ from --kafka-listen"},
+      {{{"kafka-external-listen", "0.0.0.0:1"}}, "set --kafka-external-advertise"},
+      {{{"kafka-external-listen", "[::1]:1"}, {"kafka-external-advertise", "a"}}, "HOST:PORT"},
+      {{{"kafka-external-listen", "[::1]:1"}, {"no-kafka", "true"}}, "with --no-kafka"},
+      {{{"anonymous-read", "/public"}}, "without a leading slash"}};
+  for (const auto& [given, reason] : cases) {
+    EXPECT_NE(refusal(given).find(reason), std::string::npos) << reason;
+  }
+}
+
 TEST(ServeOptionsTest, ACertificateComesWithItsKeyAndForWhomOthersReach) {
   EXPECT_NE(refusal({{"tls-cert", "c.pem"}})
                 .find("--tls-cert c.pem: --tls-cert and --tls-key must be used together"),

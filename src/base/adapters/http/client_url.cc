@@ -9,10 +9,12 @@
 namespace adapters {
 
 core::Result<HttpUrl> parse_http_url(std::string_view text) {
-  const auto refuse = [&](const char* why) {
-    return core::fail(core::Errc::invalid, fmt::format("the URL '{}' {}", text, why));
-  };
   const std::size_t query = std::min(text.find('?'), text.size());
+  const auto refuse = [&](const char* why) {
+    // The query can contain a credential.
+    return core::fail(core::Errc::invalid,
+                      fmt::format("the URL '{}' {}", text.substr(0, query), why));
+  };
   const core::UrlParts parts = core::split_url(text.substr(0, query));
   const bool is_secure = parts.scheme == "https";
   if (!is_secure && parts.scheme != "http") return refuse("must begin with http:// or https://");

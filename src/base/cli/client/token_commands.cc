@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/tls/keys.h"
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
@@ -54,8 +55,13 @@ AdminTask create_token(AdminCall& call, std::string path) {
         "--grant is required, for example --grant read: to allow reading all streams");
   }
   const permit::Claim claim{name, adapters::make_secret()};
-  const permit::Token token = permit::make_token(name, std::move(grants), claim.secret,
-                                                 adapters::make_secret().substr(0, kSalt));
+  permit::Token token = permit::make_token(name, std::move(grants), claim.secret,
+                                           adapters::make_secret().substr(0, kSalt));
+  if (call.flags.is_set("expires-in")) {
+    CO_TRY(const core::Time lifetime, call.flags.seconds("expires-in", std::chrono::seconds(1)));
+    token.expires_at_ms = adapters::AsioTimers().wall_now() +
+                          std::chrono::ceil<std::chrono::milliseconds>(lifetime).count();
+  }
   const ApiJson body{{"name", name}, {"fields", permit::fields_of(token)}};
   const auto done = co_await call.client.post(path, body);
   if (!done) co_return complain_about(call.command, name, done.error());
@@ -88,11 +94,18 @@ CommandSpec create_command() {
       .arguments = {"NAME"},
       .flags = token_flags({{"grant", "RIGHT", "",
                              "Permission to grant: viewer, operator, admin, read:PREFIX, "
-                             "append:PREFIX or manage:PREFIX (repeatable)",
-                             true}}),
+                             "append:PREFIX or manage:PREFIX; with = instead of the colon, it "
+                             "covers exactly one name (repeatable)",
+                             true},
+                            without_variable({"expires-in", "DURATION", "",
+                                              "Time after which the token expires, from 1s to a "
+                                              "year; only for stream clusters (default: never)"})}),
       .examples =
           "  # Create a token that can read all streams under orders/\n"
           "  (umask 077; clouduler token create web --grant read:orders/ >web.token)\n"
+          "  # Create a token that can append to one stream for a day\n"
+          "  (umask 077; clouduler token create job --grant append=jobs/7 --expires-in 24h "
+          ">job.token)\n"
           "  # Create an operator token for a container cluster\n"
           "  clouduler token create ops --grant operator --api http://127.0.0.1:8420\n",
       .run = calls_either_service(create_token),

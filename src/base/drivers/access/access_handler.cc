@@ -10,7 +10,9 @@
 #include "base/core/encoding/ascii.h"
 #include "base/drivers/access/caller.h"
 #include "base/drivers/access/revocation_guard.h"
+#include "base/drivers/access/url_credential.h"
 #include "base/drivers/http/json_answer.h"
+#include "base/permit/jwt.h"
 #include "base/permit/token.h"
 
 namespace drivers {
@@ -21,6 +23,9 @@ using permit::Right;
 
 /// A connection gets one guess in so long.
 constexpr core::Time kPause = std::chrono::seconds(1);
+constexpr const char* kUrlCredentialRule =
+    "the parameter 'access_token' is only for GET and HEAD requests with a JWT that has only read "
+    "grants; send other tokens as 'Authorization: Bearer TOKEN'";
 constexpr std::string_view kScheme = "bearer ";
 
 std::string_view name_of(core::HttpMethod method) {
@@ -33,10 +38,19 @@ std::string_view name_of(core::HttpMethod method) {
   }
 }
 
+bool is_get_or_head(const core::HttpRequest& request) {
+  return request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
+}
+
+/// Returns the credential in an Authorization header; empty if the header has another scheme.
+std::string_view bearer_credential(std::string_view header) {
+  if (!core::equal_without_case(header.substr(0, kScheme.size()), kScheme)) return {};
+  return core::trimmed(header.substr(kScheme.size()));
+}
+
 /// Whether it is written down who asked for it.
 bool is_audited(const core::HttpRequest& request, const std::vector<Need>& needs) {
-  const bool is_read =
-      request.method == core::HttpMethod::get || request.method == core::HttpMethod::head;
+  const bool is_read = is_get_or_head(request);
   return std::any_of(needs.begin(), needs.end(), [is_read](const Need& need) {
     return need.right == Right::operate || need.right == Right::manage ||
            (need.right == Right::admin && !is_read);
@@ -46,38 +60,85 @@ bool is_audited(const core::HttpRequest& request, const std::vector<Need>& needs
 void write_down(core::HttpRequest& request, const std::vector<Need>& needs, std::string_view who) {
   if (!is_audited(request, needs)) return;
   if (request.fields.has("Upgrade")) set_caller(request, who);
-  spdlog::info("audit: {} requested {} {}", who, name_of(request.method), request.target);
+  spdlog::info("audit: {} requested {} {}", who, name_of(request.method),
+               loggable_target(request.target));
 }
 
 }  // namespace
 
 core::HttpResponse AccessHandler::refusal(unsigned status, const std::string& why) const {
+  const char* code = status == 401 ? "unauthorized" : "forbidden";
   core::HttpResponse response =
       options_.rejection == nullptr
-          ? error_answer(status, status == 401 ? "unauthorized" : "forbidden", why)
+          ? error_answer(status, status == 503 ? "unavailable" : code, why)
           : options_.rejection(status, why);
   if (status == 401) response.headers.add("WWW-Authenticate", "Bearer");
+  if (status == 503) response.headers.add("Retry-After", "1");
   return response;
 }
 
-/// Whoever guesses waits, so that guessing is slow, and nobody else does.
-ports::Task<core::HttpResponse> AccessHandler::turn_away(ports::HttpExchange& exchange,
-                                                         std::string name) {
+void AccessHandler::log_wrong_credential(std::string_view credential, const core::Error& error) {
   book_.refusals().wrong.fetch_add(1, std::memory_order_relaxed);
   const core::Time::rep now = clock_.now().count();
   core::Time::rep quiet = quiet_until_.load(std::memory_order_relaxed);
-  const bool may_speak =
-      now >= quiet && quiet_until_.compare_exchange_strong(quiet, now + kPause.count());
-  if (may_speak) {
-    const bool is_a_name = permit::broken_name_rule(name) == nullptr;
-    spdlog::warn("access: a wrong token was rejected (token name '{}')", is_a_name ? name : "?");
+  if (now < quiet || !quiet_until_.compare_exchange_strong(quiet, now + kPause.count())) return;
+  if (permit::has_jwt_form(credential)) {
+    spdlog::warn("access: a wrong token was rejected ({})", error.context);
+    return;
   }
+  const auto claim = permit::parse_claim(credential);
+  const bool is_a_name = claim && permit::broken_name_rule(claim->name) == nullptr;
+  spdlog::warn("access: a wrong token was rejected (token name '{}')",
+               is_a_name ? claim->name : "?");
+}
+
+/// Whoever guesses waits, so that guessing is slow, and nobody else does.
+ports::Task<std::optional<core::HttpResponse>> AccessHandler::turn_away(
+    ports::HttpExchange& exchange, std::string credential, core::Error error,
+    std::shared_ptr<const permit::Token>& token) {
+  const bool awaits_key = error.code != core::Errc::invalid;
+  if (!awaits_key) log_wrong_credential(credential, error);
   const core::Time until = clock_.now() + kPause;
   for (core::Time left = kPause; left > core::Time(0); left = until - clock_.now()) {
     const ports::HttpWake wake = co_await exchange.wait(left);
     if (wake != ports::HttpWake::woken) break;
   }
-  co_return refusal(401, "the access token is invalid or has been revoked");
+  if (!awaits_key) co_return refusal(401, error.context);
+  const auto retried = book_.authenticate(credential, clock_.wall_now());
+  if (retried) {
+    token = *retried;
+    co_return std::nullopt;
+  }
+  if (retried.error().code == core::Errc::unavailable)
+    co_return refusal(503, retried.error().context);
+  log_wrong_credential(credential, retried.error());
+  co_return refusal(401, retried.error().context);
+}
+
+const Need* AccessHandler::first_missing(const permit::Token* token,
+                                         const std::vector<Need>& needs) const {
+  for (const Need& need : needs) {
+    if (token != nullptr && permit::is_granted(token->grants, need)) continue;
+    if (!permit::is_granted(options_.anonymous, need)) return &need;
+  }
+  return nullptr;
+}
+
+std::optional<core::HttpResponse> AccessHandler::authorize(const permit::Token& token,
+                                                           bool is_in_url,
+                                                           const std::vector<Need>& needs) const {
+  if (token.expires_at_ms && permit::is_expired(token, clock_.wall_now())) {
+    book_.refusals().wrong.fetch_add(1, std::memory_order_relaxed);
+    return refusal(401, permit::expiry_message(token));
+  }
+  if (is_in_url && !permit::is_allowed_in_url(token)) return refusal(401, kUrlCredentialRule);
+  const Need* missing = first_missing(&token, needs);
+  if (missing == nullptr) return std::nullopt;
+  book_.refusals().lacking.fetch_add(1, std::memory_order_relaxed);
+  return refusal(403,
+                 fmt::format("the access token '{}' grants {}, but this request requires {}{}",
+                             token.name, permit::text_of(token.grants), permit::text_of(*missing),
+                             missing->is_prefix ? " as a prefix" : ""));
 }
 
 ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(
@@ -89,33 +150,28 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(
     co_return std::nullopt;
   }
   if (needs.empty()) co_return std::nullopt;
-  const std::string_view shown = request.fields.find("Authorization").value_or("");
-  if (shown.empty()) {
+  const std::string_view header = request.fields.find("Authorization").value_or("");
+  const std::string in_url =
+      header.empty() && options_.accepts_url_credential ? url_credential(request.target) : "";
+  if (header.empty() && in_url.empty()) {
+    if (first_missing(nullptr, needs) == nullptr) co_return std::nullopt;
     co_return refusal(401,
                       "an access token is required; send it as 'Authorization: Bearer TOKEN', or "
                       "give the command --token-file");
   }
-  std::optional<permit::Claim> claim;
-  if (core::equal_without_case(shown.substr(0, kScheme.size()), kScheme)) {
-    claim = permit::parse_claim(core::trimmed(shown.substr(kScheme.size())));
+  if (!in_url.empty() && !is_get_or_head(request)) co_return refusal(401, kUrlCredentialRule);
+  const std::string_view credential = in_url.empty() ? bearer_credential(header) : in_url;
+  auto found = book_.authenticate(credential, clock_.wall_now());
+  if (found) {
+    token = std::move(*found);
+  } else {
+    std::string wrong(credential);
+    auto refused = co_await turn_away(exchange, std::move(wrong), found.error(), token);
+    if (refused) co_return refused;
   }
-  const TokenBook::TokensPtr tokens = book_.tokens();
-  const permit::Token* holder = claim ? permit::holder_of(*tokens, *claim) : nullptr;
-  if (holder == nullptr) {
-    std::string name = claim ? claim->name : std::string();
-    auto refused = co_await turn_away(exchange, std::move(name));
-    co_return refused;
-  }
-  for (const Need& need : needs) {
-    if (permit::is_granted(holder->grants, need)) continue;
-    book_.refusals().lacking.fetch_add(1, std::memory_order_relaxed);
-    co_return refusal(
-        403, fmt::format("the access token '{}' grants {}, but this request requires {}",
-                         holder->name, permit::text_of(holder->grants), permit::text_of(need)));
-  }
-  if (writes) write_down(request, needs, holder->name);
-  token = std::shared_ptr<const permit::Token>(tokens, holder);
-  co_return std::nullopt;
+  auto refused = authorize(*token, !in_url.empty(), needs);
+  if (!refused && writes) write_down(request, needs, token->name);
+  co_return refused;
 }
 
 ports::Task<void> AccessHandler::handle(ports::HttpExchange& exchange) {
@@ -127,7 +183,10 @@ ports::Task<void> AccessHandler::handle(ports::HttpExchange& exchange) {
     auto executor = co_await ports::asio::this_coro::executor;
     guard.emplace(book_, *token, exchange, std::move(executor));
   }
-  co_await next_.handle(exchange);
+  UncachedExchange uncached(exchange);
+  ports::HttpExchange& chosen =
+      url_credential(exchange.request().target).empty() ? exchange : uncached;
+  co_await next_.handle(chosen);
 }
 
 /// A body that nobody may send is not waited for.

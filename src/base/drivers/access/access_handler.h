@@ -16,7 +16,7 @@ namespace drivers {
 
 /// What stands before a listener that others reach: who shows no token that grants what a request
 /// needs is told so, and `next` never hears of it (docs/how-to/tls-and-tokens.md).
-/// A request that is still running after its token has been revoked is aborted.
+/// A request that is still running after its token has been revoked or has expired is aborted.
 class AccessHandler final : public ports::HttpHandler {
  public:
   using Needs = std::function<std::vector<permit::Need>(const core::HttpRequest&)>;
@@ -25,12 +25,18 @@ class AccessHandler final : public ports::HttpHandler {
     bool asks = true;  // False: everybody may do everything; changes are still written down.
     /// Builds a 401 or 403 response from its status and reason. Null: the response is JSON.
     core::HttpResponse (*rejection)(unsigned status, std::string_view why) = nullptr;
+    std::vector<permit::Grant> anonymous{};  // The grants that every client has.
+    bool accepts_url_credential = false;     // See url_credential.h.
   };
 
-  /// `clock`: only its now() is used, from any thread.
+  /// `clock`: only its now() and wall_now() are used, from any thread.
   AccessHandler(ports::HttpHandler& next, const TokenBook& book, Needs needs,
                 const ports::Timers& clock, Options options)
-      : next_(next), book_(book), needs_(std::move(needs)), clock_(clock), options_(options) {}
+      : next_(next),
+        book_(book),
+        needs_(std::move(needs)),
+        clock_(clock),
+        options_(std::move(options)) {}
 
   ports::Task<void> handle(ports::HttpExchange& exchange) override;
   ports::Task<bool> refuse(ports::HttpExchange& exchange) override;
@@ -40,7 +46,18 @@ class AccessHandler final : public ports::HttpHandler {
   /// passes because of its access token.
   ports::Task<std::optional<core::HttpResponse>> judge(ports::HttpExchange& exchange, bool writes,
                                                        std::shared_ptr<const permit::Token>& token);
-  ports::Task<core::HttpResponse> turn_away(ports::HttpExchange& exchange, std::string name);
+  /// Delays the response to a wrong credential. Sets `token` instead if the credential is a JWT
+  /// whose key arrives during the delay.
+  ports::Task<std::optional<core::HttpResponse>> turn_away(
+      ports::HttpExchange& exchange, std::string credential, core::Error error,
+      std::shared_ptr<const permit::Token>& token);
+  void log_wrong_credential(std::string_view credential, const core::Error& error);
+  /// `token` is null for an anonymous client. Returns the first need that is not granted, or null.
+  const permit::Need* first_missing(const permit::Token* token,
+                                    const std::vector<permit::Need>& needs) const;
+  /// Returns the refusal of an authenticated request, if there is one.
+  std::optional<core::HttpResponse> authorize(const permit::Token& token, bool is_in_url,
+                                              const std::vector<permit::Need>& needs) const;
   core::HttpResponse refusal(unsigned status, const std::string& why) const;
 
   ports::HttpHandler& next_;

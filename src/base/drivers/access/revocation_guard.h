@@ -8,8 +8,8 @@
 
 namespace drivers {
 
-/// Aborts an exchange shortly after its access token is revoked, unless the guard has been
-/// destroyed by then. Create and destroy it on `executor`, the exchange's thread.
+/// Aborts an exchange shortly after its access token is revoked or expires, unless the guard has
+/// been destroyed by then. Create and destroy it on `executor`, the exchange's thread.
 class RevocationGuard {
  public:
   /// `token` and `exchange` must outlive the guard.

@@ -3,10 +3,14 @@
 #include <mutex>
 #include <utility>
 
+#include "base/drivers/access/jwt_verifier.h"
+#include "base/permit/jwt.h"
+
 namespace drivers {
 
 struct TokenBook::Shared {
   bool accepts(const permit::Token& token) const {
+    if (token.is_jwt) return true;
     const auto found = tokens->find(token.name);
     return found != tokens->end() && (&found->second == &token || found->second == token);
   }
@@ -16,14 +20,33 @@ struct TokenBook::Shared {
   std::list<Watch*> watches;
 };
 
-TokenBook::TokenBook(std::optional<permit::Token> own)
-    : own_(std::move(own)), shared_(std::make_shared<Shared>()) {
+TokenBook::TokenBook(std::optional<permit::Token> own, JwtVerifier* jwts)
+    : own_(std::move(own)), jwts_(jwts), shared_(std::make_shared<Shared>()) {
   replace({});
 }
 
 TokenBook::TokensPtr TokenBook::tokens() const {
   const std::scoped_lock lock(shared_->mutex);
   return shared_->tokens;
+}
+
+core::Result<std::shared_ptr<const permit::Token>> TokenBook::authenticate(
+    std::string_view credential, core::WallMs now_ms) const {
+  const TokensPtr stored = tokens();
+  if (const auto claim = permit::parse_claim(credential)) {
+    const permit::Token* holder = permit::holder_of(*stored, *claim);
+    if (holder != nullptr) return std::shared_ptr<const permit::Token>(stored, holder);
+  }
+  if (jwts_ != nullptr && permit::has_jwt_form(credential))
+    return jwts_->verify(credential, now_ms);
+  return core::fail(core::Errc::invalid, "the access token is invalid or has been revoked");
+}
+
+void TokenBook::expire(core::WallMs now_ms) {
+  const std::scoped_lock lock(shared_->mutex);
+  for (Watch* watch : shared_->watches) {
+    if (permit::is_expired(watch->token_, now_ms)) watch->notify();
+  }
 }
 
 bool TokenBook::accepts(const permit::Token& token) const {
@@ -54,7 +77,11 @@ TokenBook::Watch::~Watch() {
 }
 
 void TokenBook::Watch::check() {
-  if (on_revoked_ && !shared_->accepts(token_)) std::exchange(on_revoked_, nullptr)();
+  if (on_revoked_ && !shared_->accepts(token_)) notify();
+}
+
+void TokenBook::Watch::notify() {
+  if (on_revoked_) std::exchange(on_revoked_, nullptr)();
 }
 
 }  // namespace drivers

@@ -6,10 +6,13 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <string_view>
 
 #include "base/permit/token.h"
 
 namespace drivers {
+
+class JwtVerifier;
 
 /// The tokens that a node takes, for all threads. Whoever reads its command log keeps it up to
 /// date: what is made or taken back there holds here from then on.
@@ -18,7 +21,8 @@ class TokenBook {
   using TokensPtr = std::shared_ptr<const permit::Tokens>;
 
   /// `own`: a token that this node takes whatever the log says.
-  explicit TokenBook(std::optional<permit::Token> own = {});
+  /// `jwts` must outlive the book. If it is null, the book accepts no JWTs.
+  explicit TokenBook(std::optional<permit::Token> own = {}, JwtVerifier* jwts = nullptr);
 
   /// These are those of the log from now on. From any thread.
   void replace(permit::Tokens tokens);
@@ -26,8 +30,16 @@ class TokenBook {
   /// As they are now; never null. From any thread.
   TokensPtr tokens() const;
 
+  /// Returns the token for a bearer credential, which is `NAME.SECRET` or a JWT. The caller checks
+  /// its expiry. invalid: the credential is wrong. Other errors are those of JwtVerifier::verify.
+  core::Result<std::shared_ptr<const permit::Token>> authenticate(std::string_view credential,
+                                                                  core::WallMs now_ms) const;
+
   /// Returns false if the token has been revoked, or replaced by another with the same name.
   bool accepts(const permit::Token& token) const;
+
+  /// Notifies the watches of the tokens that have expired. Call it periodically, from any thread.
+  void expire(core::WallMs now_ms);
 
   class Watch;
 
@@ -43,11 +55,12 @@ class TokenBook {
   struct Shared;
 
   const std::optional<permit::Token> own_;
+  JwtVerifier* const jwts_;
   const std::shared_ptr<Shared> shared_;  // At shutdown, a request's watch can outlive the book.
   mutable Refusals refusals_;
 };
 
-/// Calls `on_revoked` once when the book no longer accepts `token`, which must outlive the watch.
+/// Calls `on_revoked` once when `token` is revoked or expires. The token must outlive the watch.
 /// The call comes from any thread, with the book locked.
 class TokenBook::Watch {
  public:
@@ -59,6 +72,7 @@ class TokenBook::Watch {
  private:
   friend class TokenBook;
   void check();
+  void notify();
 
   const std::shared_ptr<Shared> shared_;
   const permit::Token& token_;

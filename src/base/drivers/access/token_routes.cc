@@ -34,6 +34,7 @@ JsonResult list_access_tokens(const TokenBook& book) {
   TokenJson list = TokenJson::array();
   for (const auto& [name, token] : *tokens) {
     list.push_back(TokenJson{{"name", name}, {"grants", permit::text_of(token.grants)}});
+    if (token.expires_at_ms) list.back()["expires_at"] = permit::expiry_text(token);
   }
   return TokenJson{{"tokens", std::move(list)}};
 }

@@ -32,10 +32,11 @@ RouteSection<Context> token_routes(std::string_view list, std::string_view one) 
   // clang-format off
   return {"Access tokens", {
     {http::kRead, list, http::kAdmin, http::kNoBody, get, "Lists the access tokens.",
-     {.response = "{tokens:[{name:str, grants:str}]}"}},
+     {.response = "{tokens:[{name:str, grants:str, expires_at?:str}]}"}},
     {http::kPost, list, http::kAdmin, kMaxBodyBytes, create,
      "Creates an access token. The fields hold hashes and never the secret, so use "
-     "`clouduler token create`.",
+     "`clouduler token create`. On a stream node, the optional entry `expires-at-ms` of `fields` "
+     "is the expiry in milliseconds since 1970.",
      {.request = "{name:str, fields:{*:str}}", .response = "{done:bool}", .errors = kErrors}},
     {http::kAnyMethod, list, http::kAdmin, http::kNoBody, NoRoute{}},
     {http::kDelete, one, http::kAdmin, http::kNoBody, revoke,

@@ -2,9 +2,11 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/core/result.h"
 #include "base/drivers/access/access_handler.h"
+#include "base/drivers/access/jwt_verifier.h"
 #include "base/drivers/access/token_book.h"
 #include "base/permit/token.h"
 #include "base/ports/http.h"
@@ -19,11 +21,15 @@ namespace app {
 /// given outlives it.
 class Doorkeeper {
  public:
-  Doorkeeper(const ServeOptions& options, const ports::Timers& clock)
+  Doorkeeper(const ServeOptions& options, ports::Timers& clock)
       : options_(options), clock_(clock) {}
 
-  /// Before anything else. invalid: --bootstrap-token-file holds no token.
+  /// Before anything else. invalid: --bootstrap-token-file holds no token, or --jwt-issuers is
+  /// invalid.
   core::Result<void> open();
+
+  /// Ends the requests whose tokens have expired. Runs on the logic thread until it is cancelled.
+  ports::Task<void> run_expiry();
 
   const drivers::TokenBook& book() const { return *book_; }
 
@@ -35,16 +41,17 @@ class Doorkeeper {
 
   ports::HttpHandler& before_admin(ports::HttpHandler& admin);
 
-  ports::FrameHandler& before_kafka(drivers::KafkaHandler& kafka);
+  ports::FrameHandler& before_kafka(drivers::KafkaHandler& kafka, drivers::KafkaListener listener);
 
  private:
   const ServeOptions& options_;
-  const ports::Timers& clock_;
+  ports::Timers& clock_;
+  std::unique_ptr<drivers::JwtVerifier> jwts_;  // Null without --jwt-issuers.
   std::unique_ptr<drivers::TokenBook> book_;
   std::unique_ptr<drivers::StreamTokens> following_;
   std::unique_ptr<drivers::AccessHandler> streams_;
   std::unique_ptr<drivers::AccessHandler> admin_;
-  std::unique_ptr<drivers::KafkaDoor> kafka_;
+  std::vector<std::unique_ptr<ports::FrameHandler>> kafka_;
 };
 
 /// The token in this file, which may do everything; made first if there is no such file.

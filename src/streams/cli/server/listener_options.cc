@@ -19,10 +19,34 @@ bool is_host_and_port(const std::string& text) {
          text.ends_with(":" + std::string(parts.port.value_or("")));
 }
 
+core::Result<void> parse_external_kafka(const Flags& flags, ServeOptions& options) {
+  const std::string& advertised = flags.text("kafka-external-advertise");
+  if (!flags.is_set("kafka-external-listen")) {
+    if (advertised.empty()) return {};
+    return flags.refuse("kafka-external-advertise", "requires --kafka-external-listen");
+  }
+  TRY(const HostPort where, flags.listener("kafka-external-listen"));
+  if (where == options.kafka_listen && where.port != 0) {
+    return flags.refuse("kafka-external-listen", "must differ from --kafka-listen");
+  }
+  if (advertised.empty() && (where.host == "0.0.0.0" || where.host == "::")) {
+    return flags.refuse(
+        "kafka-external-listen",
+        "clients cannot connect to a wildcard address; set --kafka-external-advertise");
+  }
+  if (!advertised.empty() && !is_host_and_port(advertised)) {
+    return flags.refuse("kafka-external-advertise", "must be HOST:PORT");
+  }
+  options.kafka_external_listen = where;
+  options.kafka_external_advertise = advertised;
+  options.is_kafka_optional = false;
+  return {};
+}
+
 core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
   TRY(const bool is_off, flags.on("no-kafka"));
-  for (const auto* name :
-       {"kafka-listen", "kafka-advertise", "kafka-partitions", "no-auto-topics"}) {
+  for (const auto* name : {"kafka-listen", "kafka-advertise", "kafka-external-listen",
+                           "kafka-external-advertise", "kafka-partitions", "no-auto-topics"}) {
     if (is_off && flags.is_set(name)) {
       return flags.refuse(name, "cannot be combined with --no-kafka");
     }
@@ -38,7 +62,7 @@ core::Result<void> parse_kafka(const Flags& flags, ServeOptions& options) {
   options.kafka_partitions = static_cast<std::int32_t>(partitions);
   TRY(const bool makes_none, flags.on("no-auto-topics"));
   options.makes_asked_topics = !makes_none;
-  return {};
+  return parse_external_kafka(flags, options);
 }
 
 /// As a browser names where a page comes from: `https://dash.example:8443`.
@@ -51,8 +75,24 @@ bool is_origin(const std::string& text) {
 const char* remote_listener(const ServeOptions& options) {
   if (!options.listen.is_loopback()) return "listen";
   if (!options.admin_listen.is_loopback()) return "admin-listen";
-  const bool has_kafka = options.kafka_listen && !options.kafka_listen->is_loopback();
-  return has_kafka ? "kafka-listen" : nullptr;
+  if (options.kafka_listen && !options.kafka_listen->is_loopback()) return "kafka-listen";
+  const auto& external = options.kafka_external_listen;
+  return external && !external->is_loopback() ? "kafka-external-listen" : nullptr;
+}
+
+core::Result<void> parse_anonymous_read(const Flags& flags, ServeOptions& options) {
+  constexpr std::size_t kMaxPrefixes = 100;  // Each anonymous request is compared with all.
+  options.anonymous_prefixes = flags.list("anonymous-read");
+  if (options.anonymous_prefixes.size() > kMaxPrefixes) {
+    return flags.refuse("anonymous-read", "may be given at most 100 times");
+  }
+  const auto is_invalid = [](const std::string& prefix) {
+    return prefix.empty() || prefix.starts_with('/');
+  };
+  if (std::ranges::none_of(options.anonymous_prefixes, is_invalid)) return {};
+  return flags.refuse(
+      "anonymous-read",
+      "must be the start of a stream name, such as public/, without a leading slash");
 }
 
 /// Beyond this machine somebody may listen in, and anybody may come.
@@ -63,6 +103,8 @@ core::Result<void> parse_access(const Flags& flags, ServeOptions& options) {
     return flags.refuse("require-token", "cannot be combined with --insecure-allow-remote");
   }
   options.first_token_file = flags.text("bootstrap-token-file");
+  options.jwt_issuers_file = flags.text("jwt-issuers");
+  TRY_VOID(parse_anonymous_read(flags, options));
   const char* remote = remote_listener(options);
   if (remote == nullptr || options.trusts_everybody || flags.is_set("tls-cert")) return {};
   return flags.refuse(

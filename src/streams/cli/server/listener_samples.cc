@@ -37,9 +37,8 @@ void add_http_samples(std::vector<drivers::Sample>& samples, const adapters::Htt
 }
 
 void add_kafka_samples(std::vector<drivers::Sample>& samples, const drivers::KafkaHandler& handler,
-                       const adapters::FrameServer& server) {
+                       const adapters::FrameServerStats& stats) {
   constexpr std::size_t kMaxLags = 1'000;  // The monitoring system stores a series for each.
-  const adapters::FrameServerStats stats = server.stats();
   samples.push_back(gauge("kafka_connections", "Open Kafka client connections", stats.connections));
   samples.push_back(counter("kafka_connections_turned_away_total",
                             "New connections rejected because the connection limit was reached",

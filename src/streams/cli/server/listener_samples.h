@@ -13,6 +13,6 @@ namespace app {
 void add_http_samples(std::vector<drivers::Sample>& samples, const adapters::HttpServer& server);
 
 void add_kafka_samples(std::vector<drivers::Sample>& samples, const drivers::KafkaHandler& handler,
-                       const adapters::FrameServer& server);
+                       const adapters::FrameServerStats& stats);
 
 }  // namespace app

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -37,6 +38,9 @@ Listeners::Listeners(const ServeOptions& options, std::size_t threads,
   if (options_.kafka_listen) {
     kafka_ = std::make_unique<adapters::FrameServer>(http_->executors());
   }
+  if (options_.kafka_external_listen) {
+    external_kafka_ = std::make_unique<adapters::FrameServer>(http_->executors());
+  }
 }
 
 core::Result<void> Listeners::listen(const DescriptorPlan& descriptors) {
@@ -50,8 +54,12 @@ core::Result<void> Listeners::listen(const DescriptorPlan& descriptors) {
   TRY(admin_port_,
       take(options_.admin_listen, admin_gate_, descriptors.admin, adapters::HttpLimits().max_body));
   if (!kafka_) return {};
+  return listen_for_kafka(descriptors.streams / 4);
+}
+
+core::Result<void> Listeners::listen_for_kafka(std::size_t connections) {
   adapters::FrameLimits limits;
-  limits.max_connections = descriptors.streams / 4;
+  limits.max_connections = external_kafka_ ? connections / 2 : connections;
   const HostPort& where = *options_.kafka_listen;
   const auto bind_port = [&] {
     return kafka_->listen(where.host, where.port, limits, certificate_for(where));
@@ -66,7 +74,20 @@ core::Result<void> Listeners::listen(const DescriptorPlan& descriptors) {
     return {};
   }
   TRY(kafka_port_, port);
+  if (!external_kafka_) return {};
+  const HostPort& external = *options_.kafka_external_listen;
+  const auto bind_external = [&] {
+    return external_kafka_->listen(external.host, external.port, limits, certificate_for(external));
+  };
+  TRY(external_kafka_port_, take_port(bind_external));
   return {};
+}
+
+adapters::FrameServerStats Listeners::kafka_stats() const {
+  const auto first = kafka_->stats();
+  const auto second = external_kafka_ ? external_kafka_->stats() : adapters::FrameServerStats{};
+  return {first.connections + second.connections, first.turned_away + second.turned_away,
+          first.cut + second.cut};
 }
 
 core::Result<std::uint16_t> Listeners::take(const HostPort& where, Gate& gate,
@@ -96,6 +117,12 @@ std::string Listeners::kafka_address() const {
   return kafka_bound_address();
 }
 
+std::string Listeners::external_kafka_address() const {
+  if (!external_kafka_) return "";
+  if (!options_.kafka_external_advertise.empty()) return options_.kafka_external_advertise;
+  return HostPort{options_.kafka_external_listen->host, external_kafka_port_}.text();
+}
+
 std::string Listeners::kafka_bound_address() const {
   return HostPort{options_.kafka_listen->host, kafka_port_}.text();
 }
@@ -115,6 +142,10 @@ std::string Listeners::text() const {
   std::string all = one("streams", options_.listen, stream_port_) + ", " +
                     one("admin", options_.admin_listen, admin_port_);
   if (kafka_) all += ", " + one("Kafka", *options_.kafka_listen, kafka_port_);
+  if (external_kafka_) {
+    all +=
+        ", " + one("external Kafka clients", *options_.kafka_external_listen, external_kafka_port_);
+  }
   return all;
 }
 
@@ -122,10 +153,13 @@ ports::Task<bool> Listeners::drain(core::Time at_most, ports::Timers& timers) {
   const core::Time give_up = timers.now() + at_most;
   http_->stop();
   if (kafka_) kafka_->stop();
+  if (external_kafka_) external_kafka_->stop();
   bool is_drained = co_await http_->drain(at_most);
-  if (kafka_) {
+  const std::array servers{kafka_.get(), external_kafka_.get()};
+  for (adapters::FrameServer* server : servers) {
+    if (server == nullptr) continue;
     const core::Time left = std::max(give_up - timers.now(), core::Time::zero());
-    is_drained = co_await kafka_->drain(left) && is_drained;
+    is_drained = co_await server->drain(left) && is_drained;
   }
   co_return is_drained;
 }

@@ -30,6 +30,10 @@ class Listeners {
   Gate& admin() { return admin_gate_; }
   adapters::HttpServer& http() { return *http_; }
   adapters::FrameServer* kafka() { return kafka_.get(); }  // Null: Kafka is not served.
+  adapters::FrameServer* external_kafka() { return external_kafka_.get(); }  // Null: there is none.
+
+  /// The sums over both Kafka listeners. Call this only if Kafka is served.
+  adapters::FrameServerStats kafka_stats() const;
 
   const adapters::CertificateFiles* certificate() const { return certificate_.get(); }
 
@@ -37,6 +41,7 @@ class Listeners {
   /// served.
   std::string http_address() const;
   std::string kafka_address() const;
+  std::string external_kafka_address() const;
 
   /// The bound address of the Kafka listener, and the security.protocol that its clients need.
   /// Call these only if Kafka is served.
@@ -52,6 +57,7 @@ class Listeners {
  private:
   core::Result<std::uint16_t> take(const HostPort& where, Gate& gate, std::size_t connections,
                                    std::uint64_t max_body);
+  core::Result<void> listen_for_kafka(std::size_t connections);
   const adapters::CertificateFiles* certificate_for(const HostPort& where) const;
 
   const ServeOptions& options_;
@@ -61,8 +67,10 @@ class Listeners {
   std::uint16_t stream_port_ = 0;
   std::uint16_t admin_port_ = 0;
   std::uint16_t kafka_port_ = 0;
+  std::uint16_t external_kafka_port_ = 0;
   std::unique_ptr<adapters::HttpServer> http_;    // Its threads call all of the above.
   std::unique_ptr<adapters::FrameServer> kafka_;  // On the same threads.
+  std::unique_ptr<adapters::FrameServer> external_kafka_;
 };
 
 }  // namespace app

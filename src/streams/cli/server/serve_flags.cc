@@ -87,6 +87,11 @@ std::vector<FlagSpec> kafka_flags() {
        "runs without Kafka"},
       {"kafka-advertise", "HOST:PORT", "",
        "Address advertised to Kafka clients; set it in a cluster (default: --kafka-listen)"},
+      {"kafka-external-listen", "ADDRESS:PORT", "",
+       "Address of a second Kafka listener, for clients on another network; set it on all nodes"},
+      {"kafka-external-advertise", "HOST:PORT", "",
+       "Address advertised to clients of the second Kafka listener (default: "
+       "--kafka-external-listen)"},
       {"kafka-partitions", "N", "1",
        "Number of partitions for topics created without a partition count (Kafka's "
        "num.partitions)"},
@@ -121,6 +126,11 @@ std::vector<FlagSpec> access_flags() {
       {"bootstrap-token-file", "FILE", "",
        "File with an admin token for this node, for creating the first tokens; generated if "
        "missing"},
+      {"jwt-issuers", "FILE", "",
+       "JSON file of the applications whose JWTs this node accepts, with their keys and prefixes"},
+      repeatable({"anonymous-read", "PREFIX", "",
+                  "Allow HTTP clients without an access token to read and list the streams whose "
+                  "names start with this prefix (repeatable, up to 100)"}),
       {"admin-origin", "ORIGIN", "",
        "Web origin allowed to read the admin API, such as https://dash.example, or * (repeatable)",
        true},

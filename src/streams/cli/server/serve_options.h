@@ -45,10 +45,12 @@ struct ServeOptions {
   HostPort admin_listen;
   std::optional<HttpUrl> http_address;   // None: where it listens.
   std::optional<HostPort> kafka_listen;  // None: --no-kafka.
-  bool is_kafka_optional = false;     // No --kafka-listen: run without Kafka if the port is taken.
-  std::string kafka_advertise;        // HOST:PORT; empty: where it listens.
-  std::int32_t kafka_partitions = 1;  // Of a topic that nobody sized.
-  bool makes_asked_topics = true;     // --no-auto-topics: only those that somebody creates.
+  bool is_kafka_optional = false;  // No --kafka-listen: run without Kafka if the port is taken.
+  std::string kafka_advertise;     // HOST:PORT; empty: where it listens.
+  std::optional<HostPort> kafka_external_listen;
+  std::string kafka_external_advertise;  // HOST:PORT; empty: the bound address.
+  std::int32_t kafka_partitions = 1;     // Of a topic that nobody sized.
+  bool makes_asked_topics = true;        // --no-auto-topics: only those that somebody creates.
   core::Time kafka_max_transaction_timeout{};
   drivers::GroupOptions kafka_groups{};
   std::string tls_certificate;  // PEM files, as the next two. Empty: no TLS.
@@ -57,6 +59,8 @@ struct ServeOptions {
   bool trusts_everybody = false;  // --insecure-allow-remote: nobody is asked for a token...
   bool asks_everybody = false;    // ...and --require-token: everybody is, also on loopback.
   std::string first_token_file;   // Empty: none.
+  std::string jwt_issuers_file;   // Empty: JWTs are not accepted.
+  std::vector<std::string> anonymous_prefixes;
 
   /// Whether who comes to this listener must show a token.
   bool asks(const HostPort& where) const {

@@ -192,7 +192,10 @@ void StreamNode::make_kafka() {
 void StreamNode::serve_kafka() {
   adapters::FrameServer* server = listeners_.kafka();
   if (server == nullptr) return;
-  server->serve(doorkeeper_.before_kafka(*kafka_handler_));
+  server->serve(doorkeeper_.before_kafka(*kafka_handler_, drivers::KafkaListener::first));
+  if (adapters::FrameServer* external = listeners_.external_kafka()) {
+    external->serve(doorkeeper_.before_kafka(*kafka_handler_, drivers::KafkaListener::external));
+  }
 }
 
 core::Result<void> StreamNode::open_stores() {
@@ -271,6 +274,10 @@ ports::Task<void> StreamNode::live() {
     (void)complain("serve", started.error().context, 0);
     std::_Exit(is_refused ? kUsage : kFailed);
   }
+  co_await ports::first_of(stop_when_asked(), doorkeeper_.run_expiry());
+}
+
+ports::Task<void> StreamNode::stop_when_asked() {
   while (!is_stop_asked_) co_await stop_asked_.wait();
   co_await stop();
 }
@@ -374,7 +381,7 @@ void StreamNode::make_admin() {
     std::ranges::move(process_samples(), end);
     add_http_samples(samples, listeners_.http());
     std::ranges::move(access_samples(doorkeeper_.book(), listeners_.certificate()), end);
-    if (kafka_handler_) add_kafka_samples(samples, *kafka_handler_, *listeners_.kafka());
+    if (kafka_handler_) add_kafka_samples(samples, *kafka_handler_, listeners_.kafka_stats());
   };
   admin.begin_fsck = [this] {
     fsck_ = std::make_unique<OnlineFsck>(logic_.get_executor(), *log_, options_);
@@ -390,6 +397,7 @@ void StreamNode::make_node() {
   node.founding = options_.founding;
   node.address = listeners_.http_address();
   node.kafka = listeners_.kafka_address();
+  node.kafka_external = listeners_.external_kafka_address();
   node.slots = static_cast<std::uint32_t>(options_.slots);
   node.build = kVersion;
   node.newest_format = options_.newest_format;

@@ -70,6 +70,7 @@ class StreamNode {
   void make_admin();
   ports::HttpHandler& front();
   ports::HttpHandler& admin_front();
+  ports::Task<void> stop_when_asked();
   ports::Task<void> stop();
   void make_kafka();
   void serve_kafka();
