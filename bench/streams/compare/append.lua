@@ -1,6 +1,7 @@
 -- wrk: POSTs one body again and again, round robin over streams.
---   wrk ... -s append.lua URL -- PREFIX STREAMS RECORD_BYTES BATCH
+--   wrk ... -s append.lua URL -- PREFIX STREAMS RECORD_BYTES BATCH [CREDENTIAL...]
 -- BATCH 0: the body is one record of raw bytes; else a JSON array of BATCH strings.
+-- Each stream uses the next of the credentials as its bearer token.
 local requests, at = {}, 0
 
 function init(args)
@@ -14,7 +15,9 @@ function init(args)
     body = "[" .. table.concat(records, ",") .. "]"
   end
   for i = 1, streams do
-    requests[i] = wrk.format("POST", prefix .. (i - 1), { ["Content-Type"] = kind }, body)
+    local headers = { ["Content-Type"] = kind }
+    if #args > 4 then headers["Authorization"] = "Bearer " .. args[5 + (i - 1) % (#args - 4)] end
+    requests[i] = wrk.format("POST", prefix .. (i - 1), headers, body)
   end
 end
 

@@ -26,6 +26,7 @@ import reads
 import table
 import writes
 from figures import Figure, Sample
+from jwt_row import jwt_appends
 from load import load_average
 from logic_thread_row import logic_thread
 from servers import ROOT
@@ -52,6 +53,7 @@ ROWS = {
     "read": reads.catch_up,
     "fan-out": reads.fan_out,
     "logic-thread": logic_thread,
+    "jwt": jwt_appends,
     "append-32": writes.append_32,
     "idle-append": writes.idle_append,
     "idle": lives.idle_streams,

@@ -17,6 +17,7 @@ class Load:
     streams: int
     record_bytes: int = 100
     batch: int = 0  # The number of records in a JSON array. With 0, the body is one binary record.
+    credentials: tuple[str, ...] = ()  # Bearer tokens, which the streams use in turn.
 
     @property
     def content_type(self) -> str:
@@ -40,7 +41,7 @@ def post(server: Server, prefix: str, load: Load, seconds: int) -> Outcome:
     """Appends to the streams PREFIX0, PREFIX1 and so on in turn. Stops early if the disk is almost full."""
     command = ["wrk", "-t1", f"-c{load.connections}", f"-d{seconds}s", "--timeout", "30s", "-s", str(SCRIPT),
                f"http://127.0.0.1:{server.port}", "--", f"{server.prefix}/{prefix}", str(load.streams),
-               str(load.record_bytes), str(load.batch)]
+               str(load.record_bytes), str(load.batch), *load.credentials]
     stopped_early = False
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as wrk:
         while True:
