@@ -7,6 +7,7 @@
 
 #include "base/cli/client/client_loop.h"
 #include "base/core/url.h"
+#include "base/permit/jwt.h"
 #include "base/permit/token.h"
 #include "streams/protocol/kafka/client/cluster.h"
 #include "streams/protocol/kafka/client/groups.h"
@@ -74,12 +75,14 @@ core::Result<adapters::FrameClient*> KafkaClient::connection(const HostPort& to)
           to.text() + ": refusing to send the access token unencrypted; add --kafka-tls");
     }
     const auto claim = permit::parse_claim(servers_.token);
-    if (!claim) {
+    const bool is_jwt = permit::read_jwt(servers_.token).has_value();
+    if (!claim && !is_jwt) {
       return core::fail(
           core::Errc::invalid,
-          "--token-file: the file must contain an access token of the form NAME.SECRET");
+          "--token-file: the file must contain an access token of the form NAME.SECRET, or a JWT");
     }
-    options.greeting = kafka::greeting_of(claim->name, claim->secret);
+    options.greeting = is_jwt ? kafka::bearer_greeting(servers_.token)
+                              : kafka::greeting_of(claim->name, claim->secret);
     options.hears = kafka::hear_greeting;
   }
   slot = std::make_unique<adapters::FrameClient>(executor_, to.host, to.port, std::move(options));

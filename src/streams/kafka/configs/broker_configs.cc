@@ -69,6 +69,12 @@ void add_node_entries(BrokerEntries& entries, const LocalNode& local, const Kafk
   add_listener("listeners", options.listen_address);
   const stream::ViewPtr view = local.view();
   if (const cluster::NodeRow* row = view->nodes.find(local.life().node)) {
+    if (!row->kafka_external.empty()) {
+      entries.flag("advertised.listeners",
+                   fmt::format("{}://{},EXTERNAL://{}", options.security_protocol, row->kafka,
+                               row->kafka_external),
+                   ConfigType::list);
+    }
     add_listener("advertised.listeners", row->kafka);
   }
 }

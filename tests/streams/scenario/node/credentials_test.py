@@ -300,6 +300,13 @@ def test_librdkafka_renews_its_jwt_and_keeps_producing(app):
     assert set(errors) == {None} and "has expired" not in app.node.output()
 
 
+def test_the_kafka_commands_authenticate_with_a_jwt(app, tmp_path):
+    (tmp_path / "jwt").write_text(app.key.sign("manage=chat-a"))
+    flags = "--kafka-endpoint", app.kafka, "--token-file", tmp_path / "jwt"
+    app.node.cli("topic", "create", "chat-a", *flags)
+    assert app.node.cli("topic", "create", "chat-b", *flags, check=False).returncode == 1
+
+
 def test_kafka_python_authenticates_with_a_jwt(app):
     class Provider(AbstractTokenProvider):
         def token(self):

@@ -19,16 +19,24 @@ std::string old_frame(ApiKey key, std::int16_t version, const std::string& body)
   return frame.take();
 }
 
+std::vector<std::string> sasl_requests(std::string_view mechanism, const std::string& message) {
+  Writer handshake(false);
+  handshake.string(mechanism);
+  Writer authentication(false);
+  authentication.bytes(message);
+  return {old_frame(kSaslHandshake, 1, handshake.take()),
+          old_frame(kSaslAuthenticate, 0, authentication.take())};
+}
+
 }  // namespace
 
 std::vector<std::string> greeting_of(std::string_view user, std::string_view password) {
-  Writer mechanism(false);
-  mechanism.string("PLAIN");
   const std::string nothing(1, '\0');
-  Writer words(false);
-  words.bytes(nothing + std::string(user) + nothing + std::string(password));
-  return {old_frame(kSaslHandshake, 1, mechanism.take()),
-          old_frame(kSaslAuthenticate, 0, words.take())};
+  return sasl_requests("PLAIN", nothing + std::string(user) + nothing + std::string(password));
+}
+
+std::vector<std::string> bearer_greeting(std::string_view token) {
+  return sasl_requests("OAUTHBEARER", "n,,\1auth=Bearer " + std::string(token) + "\1\1");
 }
 
 core::Result<void> hear_greeting(std::string_view answer) {
@@ -38,8 +46,9 @@ core::Result<void> hear_greeting(std::string_view answer) {
   TRY_VOID(in.finish());
   if (error == ErrorCode::none) return {};
   if (error == kAuthenticationFailed) {
-    return core::fail(core::Errc::conflict,
-                      "authentication failed: the access token is unknown or revoked");
+    return core::fail(
+        core::Errc::conflict,
+        "authentication failed: the access token is unknown or revoked, or has expired");
   }
   if (error == kIllegalSaslState) {
     return core::fail(core::Errc::conflict,

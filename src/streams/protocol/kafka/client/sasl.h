@@ -12,6 +12,9 @@ namespace kafka {
 /// its length in front, the second after the answer to the first.
 std::vector<std::string> greeting_of(std::string_view user, std::string_view password);
 
+/// The same two requests for SASL/OAUTHBEARER.
+std::vector<std::string> bearer_greeting(std::string_view token);
+
 /// The answer to either. conflict: the server says no.
 core::Result<void> hear_greeting(std::string_view answer);
 
