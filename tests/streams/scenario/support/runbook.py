@@ -5,7 +5,7 @@ import re
 import subprocess
 import textwrap
 
-from conftest import ROOT
+from conftest import ROOT, wait_for
 from doc_examples import Step
 
 BLOCK = re.compile(r"^ *```(\w+)\n(.*?)^ *```$", re.M | re.S)
@@ -38,22 +38,71 @@ def without_numbers(text):
     return re.sub(r"\b(?:[0-9a-f]{8,}|\d\w*(?:\.\d+)?)\b(?: (?:[KMG]i)?B\b)?", "N", text)
 
 
+class Server:
+    """A command that the reader leaves running in another terminal."""
+
+    def __init__(self, command, log, env, cwd):
+        self.command, self.log, self.env, self.cwd = command, log, env, cwd
+        self.start()
+
+    def start(self):
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(["bash", "-euc", f"exec setpriv --pdeathsig TERM env {self.command}"], cwd=self.cwd,
+                                            env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def output(self):
+        return self.log.read_text(errors="replace")
+
+    def wait(self, what, condition, timeout_sec=300):
+        """Like `wait_for`, but fails immediately if the command exits."""
+        def check():
+            assert self.process.poll() is None, f"{self.command} exited\n{self.output()[-4000:]}"
+            return condition()
+        return wait_for(what, check, timeout_sec)
+
+    def stop(self):
+        self.process.terminate()
+        try:
+            self.process.wait(timeout=90)
+        except subprocess.TimeoutExpired:
+            self.process.kill()
+            self.process.wait()
+
+
 class Runbook:
     """`places` replaces the example's host names and directories. Nothing else in a command changes."""
 
     def __init__(self, steps, places, env, cwd):
         self.remaining, self.places, self.env, self.cwd = list(steps), places, env, cwd
         self.last = None
+        self.servers = []
 
     def next(self, phrase, status=0):
         """Runs the next command, which must contain `phrase`, and returns its output."""
-        self.last = self.remaining.pop(0)
-        assert phrase in self.last.commands
-        printed = self.run(self.last.commands, status)
-        if self.last.expected is not None:
-            expected = self._local(self.last.expected).replace("[y/N] y", "[y/N]...")
-            Step(self.last.commands, "", expected=without_numbers(expected)).check(without_numbers(printed))
+        printed = self.run(self._take(phrase), status)
+        self._check(printed)
         return printed
+
+    def repeat(self, phrase, is_done):
+        """Repeats the next command until `is_done` accepts its output, and returns that output."""
+        command = self._take(phrase)
+        printed, = wait_for(f"the expected output of {command}", lambda: is_done(output := self.run(command)) and [output], 300)
+        self._check(printed)
+        return printed
+
+    def export(self, phrase):
+        """Runs the next command, and keeps the variables that it exports for later commands."""
+        variables = self.run(f"{self._take(phrase)}\nenv -0").split("\0")[:-1]
+        self.env = dict(variable.split("=", 1) for variable in variables)
+
+    def start(self, phrase, log):
+        """Starts the next command, which keeps running, with its output in the file `log`."""
+        self.servers.append(Server(self._local(self._take(phrase)), log, self.env, self.cwd))
+        return self.servers[-1]
+
+    def stop_servers(self):
+        for server in reversed(self.servers):
+            server.stop()
 
     def run(self, command, status=0):
         """Runs a command at a terminal, whose user answers a question with yes."""
@@ -67,6 +116,16 @@ class Runbook:
             os.close(terminal)
         assert done.returncode == status, f"{command}\n{done.stdout}"
         return done.stdout
+
+    def _take(self, phrase):
+        self.last = self.remaining.pop(0)
+        assert phrase in self.last.commands
+        return self.last.commands
+
+    def _check(self, printed):
+        if self.last.expected is not None:
+            expected = self._local(self.last.expected).replace("[y/N] y", "[y/N]...")
+            Step(self.last.commands, "", expected=without_numbers(expected)).check(without_numbers(printed))
 
     def _local(self, text):
         for example, place in self.places.items():
