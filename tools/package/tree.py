@@ -19,6 +19,8 @@ COPIED = {
     "packaging/install.sh": "install.sh",
     "packaging/streams-stack.yaml": f"{DOC}/examples/streams-stack.yaml",
     "packaging/streams-on-storage.yaml": f"{DOC}/examples/streams-on-storage.yaml",
+    **{f"packaging/chat/{name}": f"{DOC}/examples/chat/{name}"
+       for name in ("Caddyfile", "backend.mjs", "issuers.json", "public/chat.js", "public/index.html")},
     "packaging/licenses/preact.txt": f"{DOC}/licenses/preact.txt",
     **{page: f"{DOC}/{page}" for page in ("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md")},
 }

@@ -89,10 +89,10 @@ def test_a_page_of_another_origin_can_do_all_that_a_client_can(new_node, tmp_pat
 class Driven:
     """A browser that goes where it is told, over its debugging pipe. It keeps no pages alive, only what its cache has."""
 
-    def __init__(self, dir):
+    def __init__(self, dir, *flags):
         take, self.orders = os.pipe()
         self.answers, give = os.pipe()
-        words = [*CHROMIUM, "--disable-features=BackForwardCache", f"--user-data-dir={dir}/profile", "--remote-debugging-pipe"]
+        words = [*CHROMIUM, *flags, "--disable-features=BackForwardCache", f"--user-data-dir={dir}/profile", "--remote-debugging-pipe"]
         with (dir / "chromium.log").open("wb") as log:
             self.process = subprocess.Popen(["bash", "-c", f'exec "$@" 3<&{take} 4>&{give}', "chromium", *words, "about:blank"],
                                             pass_fds=(take, give), stdout=log, stderr=log, preexec_fn=_end_with_parent)
