@@ -84,8 +84,8 @@ class Runbook:
         return printed
 
     def repeat(self, phrase, is_done):
-        """Repeats the next command until `is_done` accepts its output, and returns that output."""
-        command = self._take(phrase)
+        """Repeats the next command until `is_done` accepts its output, and returns that output. Earlier runs may fail."""
+        command = f"{self._take(phrase)} || true"
         printed, = wait_for(f"the expected output of {command}", lambda: is_done(output := self.run(command)) and [output], 300)
         self._check(printed)
         return printed
