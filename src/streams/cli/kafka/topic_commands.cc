@@ -159,7 +159,9 @@ core::Result<Json> configs_in(std::string_view body) {
       return tl::unexpected<core::Error>(kafka::refusal(resource.error, resource.message));
     }
     for (const kafka::ConfigEntry& entry : resource.entries) {
-      if (entry.source == kafka::ConfigSource::topic) configs[entry.name] = entry.value;
+      const bool is_set = entry.source == kafka::ConfigSource::topic ||
+                          entry.source == kafka::ConfigSource::cluster;
+      if (is_set) configs[entry.name] = entry.value;
     }
   }
   return configs;
@@ -236,7 +238,7 @@ std::vector<CommandSpec> topic_commands() {
           .flags = with_kafka({}),
           .examples = "  # Keep records for one day\n"
                       "  clouduler topic configure clicks retention.ms=86400000\n"
-                      "  # Restore the default, which keeps records forever\n"
+                      "  # Restore the default\n"
                       "  clouduler topic configure clicks retention.ms=\n",
           .run = topic_configure,
           .details = "Each SETTING has the form KEY=VALUE. An empty value restores the default."},

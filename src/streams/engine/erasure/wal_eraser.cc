@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/erasure/erasure_plan.h"
+
 namespace drivers {
 namespace {
 
@@ -42,8 +44,27 @@ ports::Task<core::Result<bool>> WalEraser::erase() {
     CO_TRY(const bool is_trimmed, co_await trim_all());
     if (!is_trimmed) co_return false;
   }
+  CO_TRY_VOID(co_await remove_leftovers());
   // An earlier WAL with corrupt records stays until an operator abandons it. It is spared.
   co_return uploader_.trimmer().has_removed_earlier() || !context_.damaged_streams.empty();
+}
+
+/// A takeover tries only once to delete the WALs that it has recovered. Their node would delete
+/// them at its next start, but it may never return.
+ports::Task<core::Result<void>> WalEraser::remove_leftovers() {
+  const stream::ViewPtr view = context_.view();
+  ports::WalStore& wals = context_.ports.wals;
+  for (const auto& [node, row] : view->nodes.rows) {
+    if (!row.fenced) continue;
+    CO_TRY(const std::vector<core::Life> lives, co_await wals.lives(node));
+    for (const core::Life life : lives) {
+      if (!stream::is_leftover_wal(view->nodes, life)) continue;
+      CO_TRY_VOID(co_await wals.take_over(life));
+      CO_TRY_VOID(co_await context_.ports.archive.before_deleting());
+      CO_TRY_VOID(co_await wals.remove(life));
+    }
+  }
+  co_return core::Result<void>{};
 }
 
 /// Writes a record, and trims it together with all earlier ones.

@@ -30,6 +30,7 @@ class WalEraser {
   /// These return false if they have to continue later.
   ports::Task<core::Result<bool>> erase();
   ports::Task<core::Result<bool>> trim_all();
+  ports::Task<core::Result<void>> remove_leftovers();
 
   EngineContext& context_;
   AppendQueue& queue_;

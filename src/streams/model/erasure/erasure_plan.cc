@@ -48,4 +48,10 @@ std::vector<core::NodeId> nodes_with_unerased_wals(const View& view) {
   return nodes;
 }
 
+bool is_leftover_wal(const cluster::Nodes& nodes, core::Life life) {
+  const cluster::NodeRow* row = nodes.find(life.node);
+  return row != nullptr && row->fenced && life.epoch <= row->opened &&
+         nodes.find(life) == nullptr && !nodes.is_abandoned(life);
+}
+
 }  // namespace stream

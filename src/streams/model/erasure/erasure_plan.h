@@ -21,4 +21,7 @@ std::optional<Command> plan_erasure(const View& view, core::Life life, core::Wal
 /// The live nodes whose WALs the running round waits for.
 std::vector<core::NodeId> nodes_with_unerased_wals(const View& view);
 
+/// Whether the WAL belongs to a fenced node, and all its records are safe in data objects.
+bool is_leftover_wal(const cluster::Nodes& nodes, core::Life life);
+
 }  // namespace stream

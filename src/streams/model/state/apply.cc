@@ -34,7 +34,12 @@ cmdlog::Outcome dispatch(View& state, const cluster::OpenWal& command) {
   return cluster::apply(state.nodes, command);
 }
 cmdlog::Outcome dispatch(View& state, const cluster::RecoverLife& command) {
-  return cluster::apply(state.nodes, command);
+  const cmdlog::Outcome outcome = cluster::apply(state.nodes, command);
+  // Earlier erasure rounds have spared a fenced node's WAL, and deleting it can still fail.
+  const bool is_takeover =
+      outcome.verdict == cmdlog::Verdict::applied && command.of != core::Life{};
+  if (is_takeover && state.erasure.round > 0) note_removal(state);
+  return outcome;
 }
 cmdlog::Outcome dispatch(View& state, const cluster::AbandonWal& command) {
   return apply_one(state, command);

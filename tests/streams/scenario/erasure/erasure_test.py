@@ -127,6 +127,21 @@ def test_a_cluster_erases_the_wal_of_every_node_and_of_a_dead_one(cluster, tmp_p
     assert {name: text_of(survivor, name) for name in remaining} == remaining
 
 
+def test_a_recovered_wal_that_its_takeover_did_not_delete_is_erased(cluster, tmp_path):
+    survivor, dead = cluster.grow(2, sweep_interval_sec=0.1, upload_interval_sec=3600)
+    [name] = cluster.owned_by(dead, 1)
+    assert append(dead, name, "ERASED") == 204
+    dead.kill9()
+    records = {path: path.read_bytes() for path in holders(tmp_path / "wal", "ERASED")}
+    wait_for("the takeover", lambda: cluster.place(survivor, name)["owner"] == 1 and not holders(tmp_path / "wal", "ERASED"))
+    assert records
+    for path, content in records.items():  # As after a deletion that failed halfway.
+        path.write_bytes(content)
+    delete(survivor, name)
+    assert erase(survivor)["spared"] == []
+    assert holders(tmp_path / "wal", "ERASED") == holders(tmp_path / "objects", "ERASED") == []
+
+
 def test_kafka_deletions_are_erased_also_from_within_a_batch(new_kafka_node):
     node = new_kafka_node(**PROMPT).start()
     cut, dropped = (Topic(node, name, config={"cleanup.policy": "delete"}) for name in ("cut", "dropped"))

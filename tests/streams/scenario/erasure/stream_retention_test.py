@@ -114,6 +114,7 @@ def test_kafka_reports_the_default_which_new_topics_get(new_kafka_node):
 
     default = ("1000", "DYNAMIC_DEFAULT_BROKER_CONFIG")
     assert config(node, "broker", "1", "log.retention.ms") == config(node, "topic", "new", "retention.ms") == default
+    assert b"retention.ms" in node.cli("topic", "describe", "new", "--kafka-endpoint", node.kafka)
     assert config(node, "topic", "old", "retention.ms") == ("-1", "DEFAULT_CONFIG")
     wait_for("the retention", lambda: text_of(node, "new/0") + text_of(node, "new/1") == "")
     assert text_of(node, "old/0") + text_of(node, "old/1") == text_of(node, "table/0") == "value" * 10
