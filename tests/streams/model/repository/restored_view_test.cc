@@ -57,7 +57,11 @@ TEST(RestoredViewTest, ItKeepsTheStreamsAndNoAddressOfTheSource) {
     for (const auto& [id, row] : source.streams) expect_same_stream(row, *view.find(id), owner);
     EXPECT_EQ(view.producers, source.producers);
     EXPECT_GT(view.next_producer, source.next_producer);
-    EXPECT_EQ(view.objects.size(), objects_to_back_up(source).size());
+    std::size_t abandoned = 0;  // A backup lacks these, but lost extents still refer to them.
+    for (const auto& [id, row] : source.objects) {
+      abandoned += row.state == ObjectState::committed && row.live == 0 ? 1 : 0;
+    }
+    EXPECT_EQ(view.objects.size(), objects_to_back_up(source).size() + abandoned);
     streams += view.streams.size();
   }
   EXPECT_GT(streams, 40u);
