@@ -8,7 +8,7 @@
 #include "base/cluster/heartbeat_clock.h"
 #include "sim/base/draw.h"
 #include "sim/streams/check_history.h"
-#include "sim/streams/erasure_check.h"
+#include "sim/streams/erasure/erasure_check.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/state/check_view.h"

@@ -7,7 +7,7 @@
 #include "sim/base/draw.h"
 #include "sim/streams/check_history.h"
 #include "sim/streams/draw_engine.h"
-#include "sim/streams/erasure_check.h"
+#include "sim/streams/erasure/erasure_check.h"
 #include "streams/engine/storage/block_reader.h"
 #include "streams/model/state/check_view.h"
 

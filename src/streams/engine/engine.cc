@@ -83,6 +83,7 @@ struct Engine::Parts {
   AppendQueue queue{context, uploader};
   WalOpener wal{context, queue, uses, uploader, wal_change};
   StreamTransfers transfers{context, finder, queue, uses, uploader, wal_change};
+  WalEraser eraser{context, queue, uploader};
   StreamOpener opener{context, finder, transfers.releasing()};
   Appender appender{context, finder, opener, queue, uses, creations};
   StreamReader reader{context, finder, queue, uses};
@@ -126,6 +127,7 @@ ports::Task<core::Result<void>> Engine::stop() {
   context().is_stopping = true;
   parts.wal_change.notify_all();
   while (parts.wal.is_retrying() || parts.transfers.is_running()) co_await parts.wal_change.wait();
+  co_await parts.eraser.stop();
   context().ports.archive.request_carry = nullptr;
   if (parts.queue.is_open()) co_await parts.queue.writer()->wait_until_idle();
   co_await parts.caretaker.stop();
@@ -242,8 +244,7 @@ ports::Task<void> Engine::run_cleaner() {
 }
 
 ports::Task<void> Engine::run_wal_eraser() {
-  WalEraser eraser(context(), parts_->queue, parts_->uploader);
-  co_await eraser.run();
+  return parts_->eraser.run(*this);
 }
 
 /// No stream expires while the clocks of the nodes differ (rule P16). A use that a slow clock has

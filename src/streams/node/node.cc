@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "streams/engine/lifecycle/topic_retention.h"
 #include "streams/model/features.h"
 #include "streams/model/plan/failover_plan.h"
 #include "streams/model/plan/wal_stall_tracker.h"
@@ -12,7 +13,6 @@
 #include "streams/node/rollback/guard.h"
 #include "streams/node/rollback/recording_log.h"
 #include "streams/node/topics/marker_keeper.h"
-#include "streams/node/topics/topic_retention.h"
 #include "streams/node/topics/transaction_timeouts.h"
 
 namespace drivers {

@@ -258,9 +258,9 @@ TEST_F(RollbackTest, ALostDeletionRefusesAllNodesUntilTheNewestLogIsBack) {
   ASSERT_TRUE(world.run(kClient, node(kFirst).remove("/a")));
   world.run_for(seconds(1));
   const core::ClusterIdentity cluster_id = view(kFirst).nodes.cluster.identity;
-  const core::Index deletion = next(before_last<stream::DeleteStream>());
+  const core::Index newest = next(before_last<stream::ScheduleErasure>());  // Follows a deletion.
   const std::string marker =
-      drivers::rollback_marker_name(cluster_id, {deletion, log.find(deletion)->checksum});
+      drivers::rollback_marker_name(cluster_id, {newest, log.find(newest)->checksum});
   roll_back_to(before_last<stream::DeleteStream>());
   EXPECT_THAT(exit_of(kFirst), HasSubstr("no longer has entry"));
   for (const core::NodeId id : {kFirst, kSecond}) EXPECT_THAT(refusal_of(id), HasSubstr(marker));

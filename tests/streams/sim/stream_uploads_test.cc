@@ -76,6 +76,9 @@ TEST_F(StreamUploadsTest, AFailedDeletionOfAnObjectIsLoggedOnceAndRetried) {
   ASSERT_TRUE(append("/a", "one"));
   ASSERT_TRUE(world.run_until([this] { return is_all_stored(); }, seconds(5)));
   ASSERT_TRUE(world.run(kClient, node.remove("/a")));
+  // The next sweep would add this entry, and no object is deleted until it is archived.
+  const stream::Command schedule = stream::ScheduleErasure{node.life(), timers.wall_now()};
+  ASSERT_TRUE(world.run(kNode, node.proposer()->propose(schedule))->holds());
   ASSERT_TRUE(world.run(kNode, node.node()->archive().before_deleting()));
   store.faults().is_read_only = true;
   world.run_for(seconds(10));

@@ -43,7 +43,7 @@ std::string erasure_status_text(const ApiJson& status) {
                     core::rounded_duration_text(json_field::number(status, "oldest_pending_ms")));
   }
   if (!json_field::list(status, "waiting_for").empty()) {
-    text += fmt::format("An erasure is running, and is {}.\n", erasure_wait_text(status));
+    return text + fmt::format("An erasure is running, and is {}.\n", erasure_wait_text(status));
   }
   return text + spared_text(status);
 }

@@ -41,18 +41,33 @@ std::string retention_defaults_text(const ApiJson& defaults) {
 
 std::string retention_change_text(const ApiJson& change) {
   const std::uint64_t changed = json_field::number(change, "changed_streams");
-  if (changed == 0) return "The limits of no stream change.\n";
+  if (changed == 0) {
+    return "No stream's limits change. Topics that are only compacted have none.\n";
+  }
   ApiJson rows = ApiJson::array();
-  for (const ApiJson& one : json_field::list(change, "streams")) rows.push_back(limits_row(one));
-  return table_of(rows, {"stream", "max_age", "max_bytes", "deleted_records", "deleted_bytes"}) +
+  bool has_age = false;
+  for (const ApiJson& one : json_field::list(change, "streams")) {
+    ApiJson row = limits_row(one);
+    const ApiJson previous = limits_row(one.value("previous", ApiJson::object()));
+    for (const char* name : {"max_age", "max_bytes"}) {
+      if (row[name] == previous[name]) continue;
+      row[name] = json_field::text(previous, name) + " -> " + json_field::text(row, name);
+    }
+    row["kind"] = json_field::flag(one, "is_partition") ? "partition" : "stream";
+    has_age = has_age || one.contains("max_age_ms");
+    rows.push_back(std::move(row));
+  }
+  return table_of(rows, {"stream", "kind", "max_age", "max_bytes", "deleted_records",
+                         "deleted_bytes", "remaining_records"}) +
          (changed > rows.size() ? fmt::format("and {} more\n", changed - rows.size()) : "") +
          fmt::format(
-             "Streams with new limits: {}. Of these, {} lose about {} records ({} bytes) "
-             "at once.\nRecords of unknown age count as appended now, and are deleted "
-             "later.\n",
+             "Streams with new limits: {}. Of these, {} lose about {} records ({} bytes) now.\n",
              changed, json_field::number(change, "shortened_streams"),
              json_field::number(change, "deleted_records"),
-             json_field::number(change, "deleted_bytes"));
+             json_field::number(change, "deleted_bytes")) +
+         (has_age
+              ? "The remaining records may be just as old. All are deleted within about max_age.\n"
+              : "");
 }
 
 /// Sends the request for each page of streams, and adds up the responses.
@@ -100,19 +115,16 @@ AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson reques
   if (is_of_stream) request["dry_run"] = false;
   if (!is_of_stream) request["revision"] = json_field::number(preview, "revision");
   CO_TRY(const ApiJson done, co_await post_retention_pages(call, target, request));
-  co_return call.show(done, "Done.\n");
+  co_return call.show(done, "Changed. The nodes delete the records in the background.\n");
 }
 
 /// The body of a request of this action, from the flags that the action takes.
 core::Result<ApiJson> retention_request(const Flags& flags, const std::string& action) {
   const bool is_edit = action == "set" || action == "unset";
   const bool previews = action == "apply" || (is_edit && flags.is_set("stream"));
-  const std::pair<const char*, bool> allowed[] = {{"prefix", action != "show"},
-                                                  {"topics", is_edit},
-                                                  {"stream", is_edit},
-                                                  {"max-age", action == "set"},
-                                                  {"max-bytes", action == "set"},
-                                                  {"dry-run", previews}};
+  const std::pair<const char*, bool> allowed[] = {
+      {"prefix", action != "show"}, {"topics", action != "show"},   {"stream", is_edit},
+      {"max-age", action == "set"}, {"max-bytes", action == "set"}, {"dry-run", previews}};
   for (const auto& [name, is_allowed] : allowed) {
     if (flags.is_set(name) && !is_allowed) return flags.refuse(name, "does not apply to " + action);
   }
@@ -166,7 +178,7 @@ CommandSpec admin_retention_command() {
               {without_variable({"prefix", "PREFIX", "",
                                  "Change or apply the default of streams whose names start with "
                                  "this prefix; / matches all streams"}),
-               without_variable({"topics", "", "", "Change the default of Kafka topics"}),
+               without_variable({"topics", "", "", "Change or apply the default of Kafka topics"}),
                without_variable({"stream", "NAME", "", "Change one existing stream"}),
                without_variable({"dry-run", "", "", "Only show what would be deleted"}),
                without_variable(yes_flag("Change existing streams without asking"))})),

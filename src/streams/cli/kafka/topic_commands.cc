@@ -238,7 +238,7 @@ std::vector<CommandSpec> topic_commands() {
           .flags = with_kafka({}),
           .examples = "  # Keep records for one day\n"
                       "  clouduler topic configure clicks retention.ms=86400000\n"
-                      "  # Restore the default\n"
+                      "  # Restore the default, which admin retention may have limited\n"
                       "  clouduler topic configure clicks retention.ms=\n",
           .run = topic_configure,
           .details = "Each SETTING has the form KEY=VALUE. An empty value restores the default."},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/engine/lifecycle/topic_retention.h"
 #include "streams/model/erasure/erasure_plan.h"
 
 namespace drivers {
@@ -13,7 +14,7 @@ constexpr int kTrimsPerErasure = 2;
 
 }  // namespace
 
-ports::Task<void> WalEraser::run() {
+ports::Task<void> WalEraser::run(const LocalNode& local) {
   ports::Timers& timers = context_.ports.timers;
   for (;;) {
     co_await timers.sleep_until(timers.now() + context_.options.sweep_interval);
@@ -21,16 +22,27 @@ ports::Task<void> WalEraser::run() {
     const bool has_reported = std::ranges::binary_search(state.erased_wals, context_.life.node);
     if (!state.is_running() || has_reported) continue;
     if (progress_.round != state.round) progress_ = {.round = state.round};
+    is_erasing_ = true;
     const core::Result<bool> is_done = co_await erase();
+    is_erasing_ = false;
+    idle_.notify_all();
     if (context_.is_stopping) co_return;
     if (!is_done && !std::exchange(progress_.has_logged_failure, true)) {
       context_.log_line("erasing the write-ahead log failed and will be retried: " +
                         is_done.error().context);
     }
     if (!is_done || !*is_done) continue;
+    // An operator who has just lowered a limit expects this round to include its records.
+    TopicRetention retention(local);
+    co_await retention.trim_all_due();
+    if (context_.is_stopping) co_return;
     const stream::Command command = stream::ReportErasedWal{context_.life, state.round};
     (void)co_await context_.ports.proposer.propose(command);
   }
+}
+
+ports::Task<void> WalEraser::stop() {
+  while (is_erasing_) co_await idle_.wait();
 }
 
 ports::Task<core::Result<bool>> WalEraser::erase() {

@@ -9,14 +9,17 @@
 namespace drivers {
 
 /// Carries out this node's part of each erasure round: it uploads and deletes all WAL records from
-/// before the round, and reports that to the command log.
+/// before the round, applies the retention that is due, and reports that to the command log.
 class WalEraser {
  public:
   WalEraser(EngineContext& context, AppendQueue& queue, Uploader& uploader)
-      : context_(context), queue_(queue), uploader_(uploader) {}
+      : context_(context), queue_(queue), uploader_(uploader), idle_(context.ports.executor) {}
 
   /// Runs until it is cancelled.
-  ports::Task<void> run();
+  ports::Task<void> run(const LocalNode& local);
+
+  /// Returns when this no longer uses the WAL. The engine must be stopping.
+  ports::Task<void> stop();
 
  private:
   struct Progress {
@@ -36,6 +39,8 @@ class WalEraser {
   AppendQueue& queue_;
   Uploader& uploader_;
   Progress progress_;
+  bool is_erasing_ = false;
+  ports::Signal idle_;
 };
 
 }  // namespace drivers

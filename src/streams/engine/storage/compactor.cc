@@ -90,8 +90,13 @@ ports::Task<core::Result<void>> Compactor::merge_some() {
 ports::Task<core::Result<bool>> Compactor::merge_once() {
   stream::CompactionSearch search(limits(), stuck_);
   const stream::ViewPtr view = context_.view();
+  std::erase_if(without_garbage_, [&view](const auto& one) {
+    const stream::ObjectRow* row = view->objects.find(one.first);
+    return row == nullptr || row->live != one.second;
+  });
   for (const auto& [id, row] : view->objects) {
-    if (context_.blocks.damaged().find(id) == nullptr) search.look(id, row);
+    const bool is_intact = context_.blocks.damaged().find(id) == nullptr;
+    if (is_intact) search.look(id, row, !without_garbage_.contains(id));
     if (slice_.is_full()) co_await slice_.pause();
   }
   if (auto small = search.small_ones(); !small.empty()) {
@@ -99,11 +104,29 @@ ports::Task<core::Result<bool>> Compactor::merge_once() {
   } else if (auto fragmented = co_await find_fragmented(); !fragmented.empty()) {
     CO_TRY_VOID(co_await merge(std::move(fragmented)));
   } else if (auto hollow = search.hollow_ones(); !hollow.empty()) {
-    CO_TRY_VOID(co_await rewrite(std::move(hollow), false));
+    CO_TRY_VOID(co_await rewrite_hollow(std::move(hollow)));
   } else {
     co_return false;
   }
   co_return true;
+}
+
+/// A copy of an object without garbage would look just as hollow, and be copied again forever.
+ports::Task<core::Result<void>> Compactor::rewrite_hollow(std::vector<core::ObjectId> objects) {
+  const auto indexes = co_await context_.blocks.indexes(objects);
+  const stream::ViewPtr view = context_.view();
+  std::vector<core::ObjectId> hollow;
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    const stream::ObjectRow* row = view->objects.find(objects[i]);
+    if (row == nullptr) continue;
+    if (!indexes[i] || stream::has_garbage(**indexes[i], *row)) {
+      hollow.push_back(objects[i]);
+    } else {
+      without_garbage_[objects[i]] = row->live;
+    }
+  }
+  if (hollow.empty()) co_return core::Result<void>{};
+  co_return co_await rewrite(std::move(hollow), false);
 }
 
 stream::CompactionLimits Compactor::limits() const {

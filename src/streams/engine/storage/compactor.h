@@ -44,6 +44,7 @@ class Compactor {
   /// Returns false if there is nothing to try.
   ports::Task<core::Result<bool>> merge_once();
   ports::Task<std::vector<stream::StreamRewrite>> find_fragmented();
+  ports::Task<core::Result<void>> rewrite_hollow(std::vector<core::ObjectId> objects);
   ports::Task<core::Result<void>> rewrite(std::vector<core::ObjectId> objects, bool is_merge);
   ports::Task<core::Result<std::vector<stream::StreamRewrite>>> rewrites(
       std::vector<core::ObjectId> objects);
@@ -56,6 +57,9 @@ class Compactor {
   EngineContext& context_;
   core::StreamId next_looked_at_{};  // For fragments: the rows go round.
   std::set<core::ObjectId> stuck_;   // A merge with these led nowhere since the last that did.
+  /// Objects that only look hollow, because their index is larger than their records, with the
+  /// live bytes that they had then.
+  std::map<core::ObjectId, std::uint64_t> without_garbage_;
   std::uint64_t merged_bytes_ = 0;
   Slice slice_;
   ObjectTimes times_;

@@ -56,7 +56,8 @@ AdminSection erasure_section() {
   // clang-format off
   return {"Erasure", {
     {http::kRead, "/admin/erasure", http::kViewer, http::kNoBody, get_erasure,
-     "Returns the state of erasure, and what is spared although it may hold removed records.",
+     "Returns the state of erasure. While no round is running, it lists what is spared although it "
+     "may hold removed records.",
      {.response = "ErasureStatus"}},
     {http::kPost, "/admin/erasure", http::kOperator, kMaxErasureBody, post_erasure,
      "Begins to erase all records that were removed so far. That is done when `finished_round` "

@@ -95,6 +95,9 @@ AdminJson retention_change_json(const RetentionChange& change) {
     AdminJson row = with_limits({{"stream", one.name}}, one.limits);
     row["deleted_records"] = one.effect.records;
     row["deleted_bytes"] = one.effect.bytes;
+    row["remaining_records"] = one.remaining_records;
+    row["is_partition"] = one.is_partition;
+    row["previous"] = with_limits(AdminJson::object(), one.previous);
     streams.push_back(std::move(row));
   }
   return {{"revision", change.revision},
@@ -133,10 +136,10 @@ JsonTask post_stream_retention(AdminParts& parts, JsonRequest& request) {
 }
 
 JsonTask post_apply_retention(AdminParts& parts, JsonRequest& request) {
-  static const std::vector<std::string_view> kFields{"prefix", "from", "revision"};
+  static const std::vector<std::string_view> kFields{"prefix", "topics", "from", "revision"};
   CO_TRY(const RetentionBody body, parse_retention_body(request.body, kFields));
   const DefaultsApplication wanted{body.prefix.value_or(""), core::StreamId{body.from},
-                                   body.revision};
+                                   body.revision, body.is_for_topics};
   CO_TRY(const RetentionChange change,
          co_await apply_retention_defaults(*parts.node->engine(), wanted));
   co_return retention_change_json(change);
@@ -164,7 +167,7 @@ AdminSection retention_section() {
      "Estimates what the defaults would delete of up to 20,000 existing streams. With the "
      "`revision` of that response, it applies them. Repeat the request with `from` set to the "
      "response's `next`, until `next` is null.",
-     {.request = "{prefix?:str, from?:uint, revision?:uint}", .response = "RetentionChange"}},
+     {.request = "{prefix?:str, topics?:bool, from?:uint, revision?:uint}", .response = "RetentionChange"}},
   }};
   // clang-format on
 }

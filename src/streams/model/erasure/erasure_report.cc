@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "streams/model/content_type.h"
 #include "streams/model/erasure/erasure_plan.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/rewind/rewinds.h"
@@ -16,21 +17,33 @@ std::string wal_label(core::Life life) {
   return fmt::format("node {} epoch {}", raw(life.node), raw(life.epoch));
 }
 
+/// Describes the removed records of its parent that a fork has. Empty if there are none.
+std::string describe_spared_fork(const View& view, const StreamRow& row) {
+  const ForkPoint& point = *row.fork;
+  const StreamRow& parent = *view.find(point.parent);
+  const char* how = parent.deleted ? "deleted" : "trimmed";
+  const core::Offset end = parent.deleted ? point.offset : std::min(point.offset, parent.start);
+  if (row.kept < end) {
+    return fmt::format("inherits {} {} records of {}", end - row.kept, how, parent.name);
+  }
+  const bool has_copy =
+      point.sub_offset > 0 && !is_json(row.config.content_type) && row.kept <= point.offset;
+  if (!has_copy || (!parent.deleted && parent.start <= point.offset)) return {};
+  return fmt::format("begins with {} bytes of a {} record of {}", point.sub_offset, how,
+                     parent.name);
+}
+
 void add_spared_forks(ErasureReport& report, const View& view) {
   std::size_t count = 0;
-  for (const auto& [inheritance, nothing] : view.inheritances) {
-    const StreamRow& parent = *view.find(inheritance.parent);
-    if (!parent.deleted && inheritance.from >= parent.start) continue;
+  for (const auto& [id, row] : view.streams) {
+    if (!row.fork || row.deleted) continue;
+    std::string detail = describe_spared_fork(view, row);
+    if (detail.empty()) continue;
     if (++count > kMaxErasureEntries) {
       report.unlisted += 1;
-      continue;
+    } else {
+      report.spared.push_back({"fork", row.name, std::move(detail)});
     }
-    const StreamRow& fork = *view.find(inheritance.fork);
-    const core::Offset end =
-        parent.deleted ? fork.fork->offset : std::min(fork.fork->offset, parent.start);
-    report.spared.push_back({"fork", fork.name,
-                             fmt::format("inherits {} {} records of {}", end - inheritance.from,
-                                         parent.deleted ? "deleted" : "trimmed", parent.name)});
   }
 }
 
@@ -61,10 +74,13 @@ ErasureReport report_erasure(const View& view) {
   if (view.erasure.is_running() && !view.backups.running.empty()) {
     report.waiting_for.emplace_back("the end of a running backup");
   }
+  if (view.erasure.is_running()) return report;  // Clients poll, and the rest reads every row.
   add_spared_forks(report, view);
   for (const CompletedBackup& backup : view.backups.completed) {
     report.spared.push_back(
-        {"backup", backup.id, fmt::format("in {}, unless it was pruned", backup.location)});
+        {"backup", backup.id,
+         fmt::format("in {}: only records that were removed after it began, unless it was pruned",
+                     backup.location)});
   }
   for (const cluster::LifeRow& row : view.nodes.lives) {
     if (view.nodes.is_live(row.life)) continue;

@@ -21,8 +21,8 @@ struct SparedHolder {
 
 struct ErasureReport {
   std::vector<std::string> waiting_for{};  // Of the running round.
-  std::vector<SparedHolder> spared{};
-  std::uint64_t unlisted = 0;  // Spared holders beyond the limit.
+  std::vector<SparedHolder> spared{};      // Only while no round is running.
+  std::uint64_t unlisted = 0;              // Spared holders beyond the limit.
 };
 
 ErasureReport report_erasure(const View& view);

@@ -1,9 +1,9 @@
 #include "streams/model/erasure/removed_records.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "streams/model/cleaner/batch_writer.h"
-#include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/state/retention.h"
 
 namespace stream {
@@ -30,6 +30,27 @@ core::Result<bool> write_remaining(BatchWriter& out, const BatchHeader& header,
   return kept < header.records;
 }
 
+/// The end of the stream's records that a fork reads. A deleted fork reads only for its own forks.
+core::Offset inherited_end_of(const View& view, core::StreamId id) {
+  core::Offset end = 0;
+  std::vector<std::pair<core::StreamId, core::Offset>> parents{{id, kNobody}};
+  while (!parents.empty()) {
+    const auto [parent, limit] = parents.back();
+    parents.pop_back();
+    for (auto at = view.inheritances.from(Inheritance{.parent = parent});
+         at != std::default_sentinel && (*at).key.parent == parent; ++at) {
+      const StreamRow& fork = *view.find((*at).key.fork);
+      const core::Offset until = std::min(limit, fork.fork->offset);
+      if (fork.deleted) {
+        parents.emplace_back((*at).key.fork, until);
+      } else {
+        end = std::max(end, until);
+      }
+    }
+  }
+  return end;
+}
+
 }  // namespace
 
 RemovedRanges removed_ranges(const View& view, core::StreamId id) {
@@ -39,7 +60,7 @@ RemovedRanges removed_ranges(const View& view, core::StreamId id) {
   RemovedRanges ranges;
   if (row->kept > 0) ranges.push_back({0, row->kept});
   if (row->kept >= readable_from) return ranges;
-  const core::Offset inherited_end = std::max(row->kept, fork_floor(view, id));
+  const core::Offset inherited_end = std::max(row->kept, inherited_end_of(view, id));
   if (inherited_end < readable_from) ranges.push_back({inherited_end, readable_from});
   return ranges;
 }

@@ -26,11 +26,12 @@ std::map<core::ObjectId, std::uint64_t> moved_bytes(const std::vector<StreamRewr
 
 }  // namespace
 
-void CompactionSearch::look(core::ObjectId id, const ObjectRow& row) {
+void CompactionSearch::look(core::ObjectId id, const ObjectRow& row, bool may_have_garbage) {
   constexpr std::uint64_t kWorth = 4;  // Three quarters are garbage.
   if (!row.is_needed() || stuck_.contains(id)) return;
   if (row.bytes < limits_.small_bytes) look_at_small(id, {row.bytes, row.extents});
-  if (row.live * kWorth < row.bytes) look_at_hollow(id, {row.live, row.extents});
+  if (may_have_garbage && row.live * kWorth < row.bytes)
+    look_at_hollow(id, {row.live, row.extents});
 }
 
 void CompactionSearch::look_at_small(core::ObjectId id, const Load& one) {
@@ -83,6 +84,12 @@ std::vector<core::ObjectId> CompactionSearch::newest_in_window() const {
 std::vector<core::ObjectId> CompactionSearch::small_ones() const {
   std::vector<core::ObjectId> newest = newest_in_window();
   return newest.empty() ? stranded_ : newest;
+}
+
+bool has_garbage(const ObjectIndex& index, const ObjectRow& row) {
+  std::uint64_t bytes = 0;
+  for (const ObjectStream& part : index.streams()) bytes += part.bytes;
+  return index.is_segment() || bytes > row.live;
 }
 
 StreamRewrite plan_defragmentation(core::StreamId id, const StreamRow& row,

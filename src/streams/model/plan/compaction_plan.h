@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/core/ids.h"
+#include "streams/model/object/index.h"
 #include "streams/model/state/view.h"
 
 namespace stream {
@@ -30,7 +31,7 @@ class CompactionSearch {
   CompactionSearch(const CompactionLimits& limits, const std::set<core::ObjectId>& stuck)
       : limits_(limits), stuck_(stuck) {}
 
-  void look(core::ObjectId id, const ObjectRow& row);
+  void look(core::ObjectId id, const ObjectRow& row, bool may_have_garbage = true);
 
   /// Returns consecutive small objects to merge, or none. They are at least `count`, and together
   /// about `count` times as large as the largest, so a byte is rewritten once for each such factor.
@@ -63,6 +64,9 @@ class CompactionSearch {
   Load in_hollow_;
   bool is_hollow_full_ = false;
 };
+
+/// Whether the object has bytes beside its live blocks and their index.
+bool has_garbage(const ObjectIndex& index, const ObjectRow& row);
 
 /// A run of consecutive extents of one stream that are worth one: many, and all of a size. Sizes go
 /// by tiers, so that no byte is moved more than a few times, and a stream has at most so many

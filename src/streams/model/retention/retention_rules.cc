@@ -43,10 +43,13 @@ Retention default_for_new(const View& view, const CreateStream& command) {
   return matching_default(view.retention_defaults, name, command.placed);
 }
 
+bool counts_as_partition(const View& view, const StreamRow& row) {
+  return row.config.content_type == "application/octet-stream" && !row.fork &&
+         row.name.find('/') != std::string::npos && topic_of(view, row);
+}
+
 Retention default_for_existing(const View& view, const StreamRow& row) {
-  const bool is_topic = row.config.content_type == "application/octet-stream" && !row.fork &&
-                        row.name.find('/') != std::string::npos && topic_of(view, row);
-  return matching_default(view.retention_defaults, row.name, is_topic);
+  return matching_default(view.retention_defaults, row.name, counts_as_partition(view, row));
 }
 
 const TopicSettings* topic_settings_of(const View& view, const StreamRow& row) {

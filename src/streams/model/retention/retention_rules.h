@@ -17,8 +17,11 @@ StreamRetention retention_of(const StreamRow& row);
 /// inherits from the topic's first partition instead.
 Retention default_for_new(const View& view, const CreateStream& command);
 
-/// The default that ApplyRetentionDefaults gives to an existing stream. The row does not record the
-/// protocol that created it, so a byte stream that is named like a partition counts as one.
+/// Whether an existing stream gets the default of topics. The row does not record the protocol that
+/// created it, so a byte stream that is named like a partition counts as one.
+bool counts_as_partition(const View& view, const StreamRow& row);
+
+/// The default that ApplyRetentionDefaults gives to an existing stream.
 Retention default_for_existing(const View& view, const StreamRow& row);
 
 /// The configuration of the topic of which the stream is a partition. Null if there is none.

@@ -46,7 +46,8 @@ ports::Task<core::Result<void>> commit_retention(const LocalNode& local,
 void add_to_change(RetentionChange& change, const stream::View& view, const stream::StreamRow& row,
                    const stream::StreamRetention& retention, core::WallMs now) {
   const stream::Retention limits = stream::effective_retention(view, row, retention);
-  if (limits == stream::effective_retention(view, row)) return;
+  const stream::Retention previous = stream::effective_retention(view, row);
+  if (limits == previous) return;
   const stream::RetentionEffect effect = stream::estimate_retention(view, row, retention, now);
   change.changed_streams += 1;
   change.shortened_streams += effect.records > 0 ? 1 : 0;
@@ -54,7 +55,9 @@ void add_to_change(RetentionChange& change, const stream::View& view, const stre
   change.total.bytes += effect.bytes;
   const auto at = std::ranges::partition_point(
       change.streams, [&effect](const auto& one) { return one.effect.bytes >= effect.bytes; });
-  change.streams.insert(at, {row.name, limits, effect});
+  change.streams.insert(at,
+                        {row.name, limits, effect, previous, stream::counts_as_partition(view, row),
+                         row.end - std::min(row.end, row.start + effect.records)});
   if (change.streams.size() > kMaxListedRetentions) change.streams.pop_back();
 }
 
@@ -121,6 +124,7 @@ ports::Task<core::Result<RetentionChange>> apply_retention_defaults(const LocalN
     }
     if (slice.is_full(kStepsPerRetention)) co_await slice.pause();
     if (row.deleted || !row.name.starts_with(wanted.prefix)) continue;
+    if (wanted.is_for_topics && !stream::counts_as_partition(*view, row)) continue;
     const stream::StreamRetention had = stream::retention_of(row);
     const stream::Retention inherited = stream::default_for_existing(*view, row);
     if (inherited == had.inherited) continue;

@@ -21,6 +21,9 @@ struct RetentionChange {
     std::string name;
     stream::Retention limits{};  // Those that apply afterwards.
     stream::RetentionEffect effect{};
+    stream::Retention previous{};
+    bool is_partition = false;
+    std::uint64_t remaining_records = 0;  // Of those that are uploaded.
   };
   std::uint64_t revision = 0;  // Of the defaults.
   std::uint64_t changed_streams = 0;
@@ -35,6 +38,7 @@ struct DefaultsApplication {
   core::StreamId from{};
   /// The revision that the operator has previewed. None: this is the preview.
   std::optional<std::uint64_t> revision{};
+  bool is_for_topics = false;  // Leaves other streams out.
 };
 
 /// See stream::SetRetentionDefault.

@@ -94,6 +94,26 @@ TEST_F(ErasureTest, ForksKeepOnlyWhatTheyInherit) {
   EXPECT_EQ(removed_ranges(state, id), (RemovedRanges{{0, kNobody}}));
 }
 
+TEST_F(ErasureTest, ADeletedForkKeepsOnlyWhatItsOwnForksInherit) {
+  const StreamId middle = fork("b", id, 30);
+  fork("c", middle, 1);
+  remove(id);
+  EXPECT_EQ(removed_ranges(state, id), (RemovedRanges{{30, kNobody}}));
+  remove(middle);
+  EXPECT_EQ(removed_ranges(state, id), (RemovedRanges{{1, kNobody}}));
+  EXPECT_EQ(report_erasure(state).spared,
+            (std::vector<SparedHolder>{{"fork", "c", "inherits 1 deleted records of b"}}));
+}
+
+TEST_F(ErasureTest, AForkThatCopiedAPartOfARecordIsNamed) {
+  create("b", {.life = kLife, .name = "", .fork = ForkPoint{.parent = id, .sub_offset = 7}});
+  EXPECT_TRUE(report_erasure(state).spared.empty());
+  remove(id);
+  EXPECT_EQ(
+      report_erasure(state).spared,
+      (std::vector<SparedHolder>{{"fork", "b", "begins with 7 bytes of a deleted record of a"}}));
+}
+
 TEST(EraseRecordsTest, ExactlyTheRecordsInTheRangesGoAndAllOffsetsStayCovered) {
   for (int codec = 0; codec <= 4; ++codec) {
     StoredBatches stored;

@@ -17,6 +17,7 @@ from s3_test import s3  # noqa: F401
 
 PROMPT = {"sweep_interval_sec": 0.1, "upload_interval_sec": 0.1}
 JSON = {"Content-Type": "application/json"}
+BYTES = {"Content-Type": "application/octet-stream"}
 AGE = "clouduler_erasure_oldest_pending_seconds"
 
 
@@ -91,6 +92,29 @@ def test_admin_erase_leaves_no_removed_byte_and_every_other_one(request, new_nod
     assert_fsck_is_clean("--online", "--admin-endpoint", node.admin_url)
     delete(node, "fork")
     assert erase(node)["spared"] == [] and holders(tmp_path, "inherited;") == []
+
+
+def test_an_erasure_includes_the_records_of_a_limit_that_was_just_applied(new_node):
+    node = new_node(sweep_interval_sec=0.5, upload_interval_sec=3600).start()
+    with requests.Session() as session:
+        for number in range(1500):  # More than one sweep checks.
+            assert session.put(node.stream(f"chat/n{number}"), data="ERASED", timeout=60).status_code == 201
+            assert session.post(node.stream(f"chat/n{number}"), data="kept", headers=BYTES, timeout=60).status_code == 204
+    for words in (["set", "--max-bytes", "10"], ["apply", "--yes"]):
+        admin("retention", *words, "--prefix", "chat/", "--admin-endpoint", node.admin_url)
+    erase(node)
+    assert holders(node.dir, "ERASED") == []
+    assert text_of(node, "chat/n1499") == "kept"
+
+
+def test_an_object_that_is_mostly_index_is_not_rewritten_forever(new_node):
+    node = new_node(sweep_interval_sec=0.01, upload_interval_sec=0.05).start()
+    assert create(node, "s") == 201
+    producer = {"Content-Type": "text/plain", "Producer-Id": "p" * 200, "Producer-Epoch": "0", "Producer-Seq": "0"}
+    assert requests.post(node.stream("s"), data="x", headers=producer, timeout=60).status_code == 200
+    wait_for("the upload", lambda: node.metric("clouduler_uploads_total"))
+    erase(node)  # Takes several sweeps.
+    assert node.metric("clouduler_compactions_total") == 0
 
 
 def test_an_idle_node_erases_by_itself_and_a_restart_keeps_the_deadline(new_node):

@@ -84,7 +84,8 @@ def test_a_default_shortens_existing_streams_only_after_a_preview(cluster):
 
     wait_for("the upload", lambda: retention(two, "apply", "--dry-run")["deleted_records"] >= 8)
     refused = run("admin", "retention", "apply", "--admin-endpoint", two.admin_url, status=2)
-    assert "chat/old" in refused.stdout and "chat/legal" not in refused.stdout and "--yes" in refused.stderr
+    assert "chat/old" in refused.stdout and "unlimited -> 100" in refused.stdout
+    assert "chat/legal" not in refused.stdout and "--yes" in refused.stderr
     outdated = requests.post(f"{two.admin_url}/admin/retention/apply", json={"revision": 0}, timeout=60)
     assert outdated.status_code == 409 and limits(two, "chat/old") == (None, None)
 
@@ -118,7 +119,7 @@ def test_kafka_reports_the_default_which_new_topics_get(new_kafka_node):
     assert config(node, "topic", "old", "retention.ms") == ("-1", "DEFAULT_CONFIG")
     wait_for("the retention", lambda: text_of(node, "new/0") + text_of(node, "new/1") == "")
     assert text_of(node, "old/0") + text_of(node, "old/1") == text_of(node, "table/0") == "value" * 10
-    assert sorted(one["stream"] for one in retention(node, "apply", "--dry-run")["streams"]) == ["old/0", "old/1"]
+    assert sorted(one["stream"] for one in retention(node, "apply", "--topics", "--dry-run")["streams"]) == ["old/0", "old/1"]
 
     change = ConfigEntry("log.retention.ms", "5", incremental_operation=AlterConfigOpType.SET)
     [result] = client.incremental_alter_configs([ConfigResource("broker", "1", incremental_configs=[change])]).values()

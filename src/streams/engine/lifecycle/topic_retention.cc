@@ -1,8 +1,9 @@
-#include "streams/node/topics/topic_retention.h"
+#include "streams/engine/lifecycle/topic_retention.h"
 
 #include <utility>
 #include <vector>
 
+#include "base/drivers/slice.h"
 #include "streams/engine/read/size_search.h"
 #include "streams/model/retention/retention_rules.h"
 
@@ -17,6 +18,19 @@ ports::Task<void> TopicRetention::run() {
   for (;;) {
     co_await local_.timers().sleep_until(local_.timers().now() + local_.options().sweep_interval);
     if (!local_.is_stopping()) co_await round();
+  }
+}
+
+ports::Task<void> TopicRetention::trim_all_due() {
+  Slice slice(local_.executor());
+  bool has_seen_topics = false;
+  bool has_seen_retained = false;
+  while (!(has_seen_topics && has_seen_retained) && !local_.is_stopping()) {
+    if (local_.view()->topics.empty() && local_.view()->retained.empty()) break;
+    co_await round();
+    has_seen_topics = has_seen_topics || from_.topic == core::StreamId{};
+    has_seen_retained = has_seen_retained || from_.retained == core::StreamId{};
+    co_await slice.pause();
   }
 }
 
@@ -36,7 +50,9 @@ ports::Task<void> TopicRetention::round() {
     commands.emplace_back(stream::DateStreams{local_.life(), std::move(plan.undated), now});
   }
   (void)co_await local_.proposer().propose_all(std::move(commands));
-  for (const stream::ExtentCut& wanted : plan.cuts) co_await cut(wanted);
+  for (const stream::ExtentCut& wanted : plan.cuts) {
+    if (!local_.is_stopping()) co_await cut(wanted);
+  }
   if (from_.retained == core::StreamId{}) earlier_cuts_ = std::exchange(cuts_, {});
 }
 

@@ -19,6 +19,9 @@ class TopicRetention {
 
   ports::Task<void> round();
 
+  /// Runs rounds without a pause until it has looked at every stream. Call it on a new object.
+  ports::Task<void> trim_all_due();
+
  private:
   ports::Task<void> cut(stream::ExtentCut wanted);
 

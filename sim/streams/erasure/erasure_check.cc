@@ -1,4 +1,4 @@
-#include "sim/streams/erasure_check.h"
+#include "sim/streams/erasure/erasure_check.h"
 
 #include <fmt/format.h>
 
