@@ -42,6 +42,7 @@ ports::Task<void> TopicRetention::round() {
       stream::plan_retention(*local_.view(), local_.life(), from_, kPartitionsPerRound, now);
   from_ = plan.next;
   std::vector<stream::Command> commands;
+  commands.reserve(plan.trims.size() + 1);
   for (const stream::RetentionPlan::Trim& trim : plan.trims) {
     commands.emplace_back(stream::TrimStream{local_.life(), trim.stream, trim.start});
   }

@@ -143,6 +143,7 @@ TEST_F(StreamRetentionTest, TheStoredFormsOfRetentionAndErasureAreStable) {
       DeleteStream{kLife, StreamId{2}},
       ScheduleErasure{kLife, 30}};
   std::vector<std::string> written;
+  written.reserve(commands.size());
   for (const Command& command : commands) {
     written.push_back(cmdlog::encode_entry(cmdlog::Service::stream, command));
   }
