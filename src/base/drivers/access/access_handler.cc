@@ -92,7 +92,7 @@ void AccessHandler::log_wrong_credential(std::string_view credential, const core
                is_a_name ? claim->name : "?");
 }
 
-/// Whoever guesses waits, so that guessing is slow, and nobody else does.
+/// The delay slows down guessing, and affects only the connection with the wrong credential.
 ports::Task<std::optional<core::HttpResponse>> AccessHandler::turn_away(
     ports::HttpExchange& exchange, std::string credential, core::Error error,
     std::shared_ptr<const permit::Token>& token) {

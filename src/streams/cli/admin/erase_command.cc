@@ -94,8 +94,9 @@ CommandSpec admin_erase_command() {
           .run = calls(kStreamAdmin, admin_erase),
           .details =
               "The cluster does this by itself within --erase-within. Every node empties its "
-              "write-ahead log (WAL), and data objects with removed records are rewritten. No "
-              "readable record is deleted. The command lists the forks, backups and unrecovered or "
+              "write-ahead log (WAL), and data objects with removed records are rewritten. Any "
+              "retention that is due applies first. The command lists the forks, backups and "
+              "unrecovered or "
               "abandoned WALs that it spares. It needs format level 11."};
 }
 

@@ -34,7 +34,7 @@ ports::Task<void> TopicRetention::trim_all_due() {
   }
 }
 
-/// What the log refuses, or cannot take now, is left for a later round.
+/// A later round repeats any command that fails or is rejected.
 ports::Task<void> TopicRetention::round() {
   if (local_.view()->topics.empty() && local_.view()->retained.empty()) co_return;
   const core::WallMs now = local_.now_ms();

@@ -7,9 +7,8 @@
 
 namespace drivers {
 
-/// Trims topics and other streams by age and size. Each node sees to the streams that it owns,
-/// in rounds that do not grow with their number: each looks at the
-/// view and does what is missing.
+/// Trims this node's partitions and other streams by age and size. Each round examines a bounded
+/// number of streams, and the next round continues after them.
 class TopicRetention {
  public:
   explicit TopicRetention(const LocalNode& local) : local_(local) {}

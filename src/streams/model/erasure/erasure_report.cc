@@ -61,20 +61,22 @@ void add_spared_objects(ErasureReport& report, const View& view) {
   }
 }
 
+std::vector<std::string> reasons_to_wait(const View& view) {
+  std::vector<std::string> reasons;
+  for (const core::NodeId node : nodes_with_unerased_wals(view)) {
+    reasons.push_back(fmt::format("the write-ahead log of node {}", raw(node)));
+  }
+  if (reasons.empty()) reasons.emplace_back("data objects to be rewritten and deleted");
+  if (!view.backups.running.empty()) reasons.emplace_back("the end of a running backup");
+  return reasons;
+}
+
 }  // namespace
 
 ErasureReport report_erasure(const View& view) {
+  // Clients poll a running round, and listing what is spared reads every row.
+  if (view.erasure.is_running()) return {.waiting_for = reasons_to_wait(view)};
   ErasureReport report;
-  for (const core::NodeId node : nodes_with_unerased_wals(view)) {
-    report.waiting_for.push_back(fmt::format("the write-ahead log of node {}", raw(node)));
-  }
-  if (view.erasure.is_running() && report.waiting_for.empty()) {
-    report.waiting_for.emplace_back("data objects to be rewritten and deleted");
-  }
-  if (view.erasure.is_running() && !view.backups.running.empty()) {
-    report.waiting_for.emplace_back("the end of a running backup");
-  }
-  if (view.erasure.is_running()) return report;  // Clients poll, and the rest reads every row.
   add_spared_forks(report, view);
   for (const CompletedBackup& backup : view.backups.completed) {
     report.spared.push_back(

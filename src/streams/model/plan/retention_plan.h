@@ -55,7 +55,7 @@ struct RetentionPlan {
   bool operator==(const RetentionPlan&) const = default;
 };
 
-/// What the owner has to do about its streams. Looks at `most` partitions of configured topics and
+/// Plans the retention of the owner's streams. Looks at `most` partitions of configured topics and
 /// `most` streams with a retention in their row, from `from` on.
 RetentionPlan plan_retention(const View& view, core::Life owner, RetentionPlace from,
                              std::size_t most, core::WallMs now);

@@ -15,7 +15,7 @@ namespace drivers {
 /// Limits the streams that a RetentionChange lists.
 inline constexpr std::size_t kMaxListedRetentions = 100;
 
-/// What a change does, or would do, to existing streams.
+/// The actual or previewed effect of a change on existing streams.
 struct RetentionChange {
   struct Stream {
     std::string name;

@@ -8,6 +8,7 @@
 #include "base/ports/concurrency.h"
 #include "streams/model/record/record_batch.h"
 #include "streams/model/record/unpack_batch.h"
+#include "streams/model/retention/retention_rules.h"
 #include "streams/model/topic.h"
 
 namespace drivers {
@@ -37,8 +38,7 @@ stream::TopicRules topic_rules_for(const stream::View& view, const std::string& 
   const core::StreamId* id = view.names.find(name);
   const stream::StreamRow* row = id == nullptr ? nullptr : view.find(*id);
   if (row == nullptr) return stream::rules_of(stream::settings_of(view, topic_in(name)));
-  const auto topic = stream::topic_of(view, *row);
-  return topic ? stream::rules_of(stream::settings_of(view, *topic)) : stream::TopicRules();
+  return stream::rules_of(stream::topic_settings_of(view, *row));
 }
 
 std::optional<durable::Refusal> topic_refusal(const stream::TopicRules& rules, std::size_t bytes) {
