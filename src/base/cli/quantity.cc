@@ -7,6 +7,7 @@
 #include <limits>
 #include <optional>
 
+#include "base/adapters/http/loopback.h"
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
 #include "base/core/encoding/size_unit.h"
@@ -61,9 +62,7 @@ core::Result<bool> parse_switch(std::string_view text) {
 }
 
 bool HostPort::is_loopback() const {
-  boost::system::error_code error;
-  const auto address = boost::asio::ip::make_address(host, error);
-  return error ? host == "localhost" : address.is_loopback();
+  return adapters::is_loopback_host(host);
 }
 
 std::string HostPort::text() const {

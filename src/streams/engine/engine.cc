@@ -91,7 +91,7 @@ struct Engine::Parts {
   StreamAdmin admin{context, finder, queue, reader, uploader};
   StreamTransactions transactions{context, finder, opener, queue};
   EngineStatus status{context, queue, uploader.trimmer()};
-  std::optional<TimeSearch> times;  // Needs the engine, so the first read by time creates it.
+  std::optional<TimeSearch> times;  // Needs the engine, so its first use creates it.
 };
 
 Engine::Engine(EnginePorts ports, core::Life life, const EngineOptions& options, EngineHooks hooks)
@@ -166,8 +166,7 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read_since(stream::ReadRequ
   const auto time = static_cast<core::WallMs>(request.offset);
   request.from = stream::ReadStart::now;  // If the stream is gone, the read reports that.
   if (known && !known->deleted) {
-    if (!parts_->times) parts_->times.emplace(*this);
-    CO_TRY(const auto found, co_await parts_->times->first_since(request.name, *known, time));
+    CO_TRY(const auto found, co_await times().first_since(request.name, *known, time));
     request.from = stream::ReadStart::offset;
     request.offset = found ? found->offset : known->tail;
   }
@@ -228,6 +227,11 @@ std::uint64_t Engine::estimate_read(core::StreamId id, core::Offset from,
 
 StreamAdmin& Engine::admin() {
   return parts_->admin;
+}
+
+TimeSearch& Engine::times() {
+  if (!parts_->times) parts_->times.emplace(*this);
+  return *parts_->times;
 }
 
 StreamTransactions& Engine::transactions() {

@@ -21,6 +21,8 @@ struct EngineHooks {
   std::function<bool()> holds_lease;
 };
 
+class TimeSearch;
+
 /// The stream engine of one life of one node: everything between a protocol's request and the
 /// write-ahead log, the data objects and the command log.
 ///
@@ -78,6 +80,7 @@ class Engine final : public StreamService, public LocalNode {
 
   StreamAdmin& admin();
   StreamTransactions& transactions();
+  TimeSearch& times();
   const EngineStatus& status() const;
 
   /// Runs key compaction until it is cancelled.

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
-#include <boost/asio/ip/address.hpp>
 #include <utility>
 
 #include "base/adapters/curl/curl_client.h"
+#include "base/adapters/http/loopback.h"
 #include "base/core/url.h"
 
 namespace adapters {
@@ -14,13 +14,6 @@ namespace {
 
 constexpr std::uint64_t kMaxJwksBytes = 1 << 20;  // Enough for every key with a certificate chain.
 constexpr core::Time kJwksTimeout = std::chrono::seconds(10);
-
-bool is_loopback_host(const std::string& host) {
-  boost::system::error_code error;
-  const auto address =
-      boost::asio::ip::make_address(std::string(core::split_address(host).host), error);
-  return host == "localhost" || (!error && address.is_loopback());
-}
 
 core::Result<std::string> fetch_jwks(CurlRequest request, const std::atomic<bool>& cancel) {
   request.cancel = &cancel;
@@ -35,7 +28,7 @@ core::Result<std::string> fetch_jwks(CurlRequest request, const std::atomic<bool
 
 core::Result<JwksSource> jwks_source(const std::string& url, const std::string& ca_file) {
   const auto origin = curl_origin(url);
-  const bool is_local = origin && is_loopback_host(origin->host);
+  const bool is_local = origin && is_loopback_host(core::split_address(origin->host).host);
   if (!origin || (origin->scheme != "https" && !is_local)) {
     return core::fail(
         core::Errc::invalid,

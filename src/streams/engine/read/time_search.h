@@ -18,9 +18,9 @@ struct TimedOffset {
   core::WallMs timestamp = 0;
 };
 
-/// Finds records by their timestamp, for ListOffsets. Skips extents and blocks by their maximum
-/// timestamp. In data objects of earlier releases that value may be too low, so their blocks are
-/// read once and the true value is cached.
+/// Finds records by their timestamp. Skips extents and blocks by their maximum timestamp. In data
+/// objects of earlier releases that value may be too low, so their blocks are read once and the
+/// true value is cached.
 class TimeSearch {
  public:
   using Result = core::Result<std::optional<TimedOffset>>;
