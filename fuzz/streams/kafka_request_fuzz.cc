@@ -23,7 +23,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::vector<permit::Grant> grants{{permit::Right::read, "a"}};
   std::atomic<std::uint64_t> refusals{0};
   const drivers::KafkaSender sender{grants, refusals};
-  const drivers::KafkaCall call{header, body, &sender, kMaxBytes, fetched};
+  drivers::KafkaConnection connection;
+  const drivers::KafkaCall call{header, body, &sender, kMaxBytes, fetched, connection};
   const auto exchange = drivers::decode_request(call);
   if (!exchange) return 0;
   drivers::KafkaApiMeter meter;

@@ -38,7 +38,8 @@ FrameReply close(const std::string& why) {
 /// One connection, and who is at its other end.
 class KafkaDoor::Guest final : public ports::FrameHandler {
  public:
-  Guest(KafkaDoor& door, std::string nonce) : door_(door), nonce_(std::move(nonce)) {}
+  Guest(KafkaDoor& door, std::string nonce)
+      : door_(door), nonce_(std::move(nonce)), connection_{door.listener_} {}
 
   Task<FrameReply> handle(core::Bytes frame, const std::string& from) override {
     if (talk_ && has_bare_words_) co_return co_await answer_bare(frame.view());
@@ -55,7 +56,7 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     const TokenBook::TokensPtr tokens = door_.book_.tokens();
     const KafkaSender sender{who_->grants, door_.book_.refusals().lacking, who_->name,
                              tokens.get()};
-    co_return co_await door_.handler_.handle_for(&sender, door_.listener_, std::move(frame), from);
+    co_return co_await door_.handler_.handle_for(&sender, connection_, std::move(frame), from);
   }
 
   bool must_close() override {
@@ -155,6 +156,7 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
 
   KafkaDoor& door_;
   const std::string nonce_;
+  KafkaConnection connection_;
   std::optional<SaslTalk> talk_;
   bool has_bare_words_ = false;       // What it says comes without a request around it.
   std::optional<permit::Token> who_;  // None: it has not proved anything yet.

@@ -34,10 +34,11 @@ bool KafkaHandler::may_overlap(const core::Bytes& frame) const {
 }
 
 Task<FrameReply> KafkaHandler::handle(core::Bytes frame, const std::string& from) {
-  return handle_for(nullptr, KafkaListener::first, std::move(frame), from);
+  KafkaConnection connection;
+  co_return co_await handle_for(nullptr, connection, std::move(frame), from);
 }
 
-Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaListener listener,
+Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaConnection& connection,
                                           core::Bytes frame, const std::string& from) {
   auto read = kafka::read_header(frame.view(), kafka_apis());
   if (!read) {
@@ -60,7 +61,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaListen
   }
   KafkaApiMeter& meter = meters_[static_cast<std::size_t>(header.api - kafka_apis().data())];
   meter.requests.fetch_add(1, std::memory_order_relaxed);
-  const KafkaCall call{header, read->rest, sender, max_batch_, fetched_};
+  const KafkaCall call{header, read->rest, sender, max_batch_, fetched_, connection};
   const auto decoded = decode_request(call);
   if (!decoded) {
     meter.malformed.fetch_add(1, std::memory_order_relaxed);
@@ -70,7 +71,7 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaListen
   }
   KafkaExchange& exchange = **decoded;
   if (exchange.needs_logic_thread()) {
-    co_await ports::run_on(logic_, serve_on_logic(exchange, listener));
+    co_await ports::run_on(logic_, serve_on_logic(exchange, connection.listener));
   } else if (exchange.admit(nullptr)) {
     co_await exchange.handle(services_);
   }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,9 +16,6 @@
 
 namespace drivers {
 
-/// The listener on which a request arrived. It selects the broker addresses in the response.
-enum class KafkaListener : std::uint8_t { first, external };
-
 /// Serves requests by the table of APIs. It decodes and encodes on the connection's thread, and
 /// runs the services on the logic thread. It must outlive the server that calls it.
 class KafkaHandler final : public ports::FrameHandler {
@@ -27,10 +24,10 @@ class KafkaHandler final : public ports::FrameHandler {
                TransactionCoordinator& transactions, ports::asio::any_io_executor logic,
                const KafkaOptions& options);
 
-  /// Serves a request without authorization.
+  /// Serves a request without authorization, as the only one of its connection.
   ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override;
-  /// `sender` must outlive the call. A null sender has every right.
-  ports::Task<ports::FrameReply> handle_for(const KafkaSender* sender, KafkaListener listener,
+  /// `sender` and `connection` must outlive the call. A null sender has every right.
+  ports::Task<ports::FrameReply> handle_for(const KafkaSender* sender, KafkaConnection& connection,
                                             core::Bytes frame, const std::string& from);
 
   /// Producers send on while earlier batches are being made durable.
@@ -60,16 +57,19 @@ class KafkaHandler final : public ports::FrameHandler {
 class OpenKafkaListener final : public ports::FrameHandler {
  public:
   OpenKafkaListener(KafkaHandler& handler, KafkaListener listener)
-      : handler_(handler), listener_(listener) {}
+      : handler_(handler), connection_{listener} {}
 
+  std::unique_ptr<ports::FrameHandler> admit() override {
+    return std::make_unique<OpenKafkaListener>(handler_, connection_.listener);
+  }
   ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override {
-    return handler_.handle_for(nullptr, listener_, std::move(frame), from);
+    return handler_.handle_for(nullptr, connection_, std::move(frame), from);
   }
   bool may_overlap(const core::Bytes& frame) const override { return handler_.may_overlap(frame); }
 
  private:
   KafkaHandler& handler_;
-  const KafkaListener listener_;
+  KafkaConnection connection_;
 };
 
 }  // namespace drivers

@@ -40,7 +40,8 @@ bool is_denied(const kafka::Api& api, const std::vector<permit::Grant>& grants) 
   std::atomic<std::uint64_t> refusals{0};
   const KafkaSender sender{grants, refusals};
   FetchRoom fetched(1000);
-  const KafkaCall call{header, body, &sender, 1000, fetched};
+  KafkaConnection connection;
+  const KafkaCall call{header, body, &sender, 1000, fetched, connection};
   const auto exchange = decode_request(call);
   EXPECT_TRUE(exchange) << api.name;
   if (!exchange) return false;
@@ -97,7 +98,8 @@ TEST(ApiTableTest, AnEmptyBodyIsMalformed) {
   for (const kafka::Api& api : kafka_apis()) {
     if (!needs_token(api)) continue;
     const auto header = header_of(api, api.newest);
-    const KafkaCall call{header, "", nullptr, 1000, fetched};
+    KafkaConnection connection;
+    const KafkaCall call{header, "", nullptr, 1000, fetched, connection};
     EXPECT_FALSE(decode_request(call)) << api.name;
   }
 }

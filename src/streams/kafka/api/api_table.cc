@@ -78,6 +78,11 @@ FrameReply encode_fetch(const KafkaCall& call, kafka::FetchAnswer& response) {
   return reply;
 }
 
+auto handle_leader_epoch(const KafkaServices& services, const KafkaCall& call,
+                         kafka::LeaderEpochRequest& request) {
+  return std::get<OffsetService&>(services).leader_epoch_for(call.connection, std::move(request));
+}
+
 FrameReply encode_metadata(const KafkaCall& call, const kafka::MetadataRequest& request,
                            kafka::MetadataAnswer& response) {
   if (request.wants_topic_operations) tell_topic_operations(call.sender, response);
@@ -266,7 +271,7 @@ constexpr std::array kApiRows{
   ApiRow{{22, "InitProducerId", 0, 4, 2}, rule::ProducerId{},
     Steps<kafka::read_producer_id, handle_producer_id, encode_producer_id>{}},
   ApiRow{{23, "OffsetForLeaderEpoch", 2, 4, 4}, rule::Topics<Right::see>{},
-    Steps<kafka::read_leader_epoch, &OffsetService::leader_epoch, kafka::write_leader_epoch>{}},
+    Steps<kafka::read_leader_epoch, handle_leader_epoch, kafka::write_leader_epoch>{}},
   ApiRow{{24, "AddPartitionsToTxn", 0, 3, 3}, rule::Transaction<rule::AllTopicsOrNone>{},
     Steps<kafka::read_add_partitions, &TransactionCoordinator::join, encode_added_partitions>{}},
   ApiRow{{25, "AddOffsetsToTxn", 0, 4, 3}, rule::Transaction<rule::Group<Right::read>>{},

@@ -5,6 +5,7 @@
 
 #include "base/ports/task.h"
 #include "streams/kafka/api/api_meter.h"
+#include "streams/kafka/api/kafka_connection.h"
 #include "streams/kafka/api/kafka_sender.h"
 #include "streams/kafka/fetch_room.h"
 #include "streams/model/state/view.h"
@@ -28,6 +29,7 @@ struct KafkaCall {
   const KafkaSender* sender;  // Null on a listener without authentication.
   std::size_t max_batch;      // Bytes.
   FetchRoom& fetched;
+  KafkaConnection& connection;
 };
 
 /// A decoded request and its response. The KafkaCall must outlive the exchange.

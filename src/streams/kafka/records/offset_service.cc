@@ -2,7 +2,11 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "base/ports/concurrency.h"
+#include "streams/engine/read/time_search.h"
+#include "streams/kafka/answer_errors.h"
 #include "streams/kafka/for_each_partition.h"
 #include "streams/kafka/kafka_errors.h"
 #include "streams/kafka/leader_epochs.h"
@@ -22,6 +26,14 @@ namespace {
 std::int32_t leader_epoch_at(const stream::StreamRow& row, core::Offset offset, core::Offset tail) {
   if (offset >= tail) return current_leader_epoch(row);
   return static_cast<std::int32_t>(raw(stream::epoch_at(row, offset).value_or(core::Epoch{})));
+}
+
+std::vector<core::Life> live_incarnations(const stream::View& view) {
+  std::vector<core::Life> lives;
+  for (const auto& [id, row] : view.nodes.rows) {
+    if (!row.fenced) lives.push_back({id, row.epoch});
+  }
+  return lives;
 }
 
 }  // namespace
@@ -48,8 +60,9 @@ ports::Task<core::Result<Found>> OffsetService::offset_at(Engine::Confirmation c
     found.epoch = leader_epoch_at(*row, facts.start, facts.tail);
     co_return found;
   }
-  auto search = timestamp == kafka::kLargestTime ? times_.newest(name, facts)
-                                                 : times_.first_since(name, facts, timestamp);
+  TimeSearch& times = engine_.times();
+  auto search = timestamp == kafka::kLargestTime ? times.newest(name, facts)
+                                                 : times.first_since(name, facts, timestamp);
   CO_TRY(const std::optional<TimedOffset> record, co_await std::move(search));
   if (!record) co_return found;
   found.offset = static_cast<std::int64_t>(record->offset);
@@ -141,6 +154,20 @@ ports::Task<kafka::LeaderEpochAnswer> OffsetService::leader_epoch(
       }
     }
   }
+  co_return answer;
+}
+
+ports::Task<kafka::LeaderEpochAnswer> OffsetService::leader_epoch_for(
+    KafkaConnection& connection, kafka::LeaderEpochRequest request) {
+  kafka::LeaderEpochAnswer answer = co_await leader_epoch(std::move(request));
+  bool has_error = false;
+  for_each_error(answer, [&has_error](ErrorCode) { has_error = true; });
+  if (!has_error || waits_.is_ending()) co_return answer;
+  std::vector<core::Life> lives = live_incarnations(*engine_.view());
+  if (lives == connection.lives_at_epoch_error) co_return answer;
+  connection.lives_at_epoch_error = std::move(lives);
+  const core::Time until = engine_.timers().now() + kEpochErrorDelay;
+  co_await ports::first_of(waits_.until_end(), engine_.timers().sleep_until(until));
   co_return answer;
 }
 

@@ -7,6 +7,7 @@ import pathlib
 import re
 import sys
 import threading
+import time
 
 import requests
 from confluent_kafka import KafkaError
@@ -192,3 +193,16 @@ def test_leaders_and_leader_epochs_change_together(cluster):
     assert len(seen) > 2 * PARTITIONS
     # Only the restart of node 2 raises epochs under the same leader.
     assert [(index, epoch) for (index, epoch), named in seen.items() if seen.get((index, epoch + 1)) == named != {2}] == []
+
+
+def test_the_first_failed_position_check_of_each_connection_is_delayed(cluster):
+    """An immediate error can deadlock librdkafka while it removes a stopped node. docs/internals/kafka.md"""
+    nodes = {id: add_broker(cluster, id) for id in (1, 2)}
+    make_topic(address(nodes[1]), "t", 1)
+    other = nodes[3 - leaders(nodes[1])[0][0]]
+    wait_for("the topic", lambda: leaders(other))
+    for _ in range(2):
+        began = time.monotonic()
+        response = call(other, "OffsetForLeaderEpoch", 4, Topic="t", LeaderEpoch=1)
+        assert response["Topics"][0]["Partitions"][0]["ErrorCode"] == KafkaError.NOT_LEADER_FOR_PARTITION
+        assert time.monotonic() - began >= 0.24

@@ -165,6 +165,32 @@ TEST_F(LeaderEpochTest, AForkBeginsWithTheEpochAfterThatOfItsInheritedRecords) {
   EXPECT_EQ(end_of(leader, 0).end, 1);
 }
 
+TEST_F(LeaderEpochTest, OnlyAConnectionsFirstErrorAfterEachChangeOfTheNodesIsDelayed) {
+  ASSERT_TRUE(client(kFirst).append("t", "first"));
+  const auto is_delayed = [this](core::NodeId id, drivers::KafkaConnection& connection) {
+    drivers::KafkaService service(*node(id).engine(), {});
+    kafka::LeaderEpochRequest request;
+    request.topics.push_back({topic, {{0, -1, 1}}});
+    const core::Time begin = timers.now();
+    const auto response = world.run(id, service.offsets.leader_epoch_for(connection, request));
+    EXPECT_EQ(response.topics.at(0).partitions.at(0).error,
+              id == kFirst ? ErrorCode::none : ErrorCode::not_leader_or_follower);
+    return timers.now() - begin >= drivers::kEpochErrorDelay;
+  };
+  drivers::KafkaConnection to_owner;
+  drivers::KafkaConnection one;
+  drivers::KafkaConnection another;
+  EXPECT_FALSE(is_delayed(kFirst, to_owner));
+  EXPECT_TRUE(is_delayed(kSecond, one));
+  EXPECT_FALSE(is_delayed(kSecond, one));
+  EXPECT_TRUE(is_delayed(kSecond, another));
+
+  start(kThird);
+  ASSERT_TRUE(world.run_until([this] { return view(kSecond).nodes.find(kThird) != nullptr; }));
+  EXPECT_TRUE(is_delayed(kSecond, one));
+  EXPECT_FALSE(is_delayed(kSecond, one));
+}
+
 }  // namespace leader_epoch_test
 }  // namespace
 }  // namespace sim
