@@ -34,8 +34,9 @@ ports::Task<void> WalEraser::run(const LocalNode& local) {
     if (!is_done || !*is_done) continue;
     // An operator who has just lowered a limit expects this round to include its records.
     TopicRetention retention(local);
-    co_await retention.trim_all_due();
+    const bool is_trimmed = co_await retention.trim_all_due();
     if (context_.is_stopping) co_return;
+    if (!is_trimmed) continue;
     const stream::Command command = stream::ReportErasedWal{context_.life, state.round};
     (void)co_await context_.ports.proposer.propose(command);
   }

@@ -21,7 +21,7 @@ ports::Task<void> TopicRetention::run() {
   }
 }
 
-ports::Task<void> TopicRetention::trim_all_due() {
+ports::Task<bool> TopicRetention::trim_all_due() {
   Slice slice(local_.executor());
   bool has_seen_topics = false;
   bool has_seen_retained = false;
@@ -32,6 +32,7 @@ ports::Task<void> TopicRetention::trim_all_due() {
     has_seen_retained = has_seen_retained || from_.retained == core::StreamId{};
     co_await slice.pause();
   }
+  co_return !has_missed_trim_;
 }
 
 /// A later round repeats any command that fails or is rejected.
@@ -50,7 +51,8 @@ ports::Task<void> TopicRetention::round() {
   if (!plan.undated.empty()) {
     commands.emplace_back(stream::DateStreams{local_.life(), std::move(plan.undated), now});
   }
-  (void)co_await local_.proposer().propose_all(std::move(commands));
+  const auto outcomes = co_await local_.proposer().propose_all(std::move(commands));
+  if (!outcomes) has_missed_trim_ = true;
   for (const stream::ExtentCut& wanted : plan.cuts) {
     if (!local_.is_stopping()) co_await cut(wanted);
   }
@@ -66,10 +68,12 @@ ports::Task<void> TopicRetention::cut(stream::ExtentCut wanted) {
       return row == nullptr ? stream::Retention{} : stream::effective_retention(*view, *row);
     };
     const auto start = co_await find_cut_offset(local_, wanted);
+    if (!start && start.error().code == core::Errc::unavailable) has_missed_trim_ = true;
     // An operator may have raised the limit since the plan.
     if (!start || limit().max_bytes != static_cast<std::int64_t>(wanted.limit)) co_return;
     const stream::Command command = stream::TrimStream{local_.life(), wanted.stream, *start};
     const auto outcome = co_await local_.proposer().propose(command);
+    if (!outcome) has_missed_trim_ = true;
     if (!outcome || !outcome->holds()) co_return;
   }
   cuts_[wanted.stream] = wanted;

@@ -19,13 +19,15 @@ class TopicRetention {
   ports::Task<void> round();
 
   /// Runs rounds without a pause until it has looked at every stream. Call it on a new object.
-  ports::Task<void> trim_all_due();
+  /// Returns false if the command log or the object store was unavailable for a trim.
+  ports::Task<bool> trim_all_due();
 
  private:
   ports::Task<void> cut(stream::ExtentCut wanted);
 
   const LocalNode& local_;
   stream::RetentionPlace from_;
+  bool has_missed_trim_ = false;
   // The cuts of this pass over all streams and of the previous one. A plan estimates sizes, so it
   // can repeat a cut that is done.
   std::map<core::StreamId, stream::ExtentCut> cuts_;
