@@ -49,6 +49,8 @@ const Router<AdminParts>& admin_router() {
          deleted_records:int, deleted_bytes:int, streams:[{stream:str, max_age_ms?:int,
          max_bytes?:int, deleted_records:int, deleted_bytes:int, remaining_records:int,
          is_partition:bool, previous:Retention}], next:int|null})"},
+      {"ErasureProgress", R"({available:bool, round:int, finished_round:int, pending:bool,
+         oldest_pending_ms:int, waiting_for:[str]})"},
       {"ErasureStatus", R"({available:bool, round:int, finished_round:int, pending:bool,
          oldest_pending_ms:int, waiting_for:[str], spared:[{kind:str, name:str, detail:str}],
          unlisted_spared:int})"},

@@ -43,7 +43,7 @@ std::string erasure_status_text(const ApiJson& status) {
                     core::rounded_duration_text(json_field::number(status, "oldest_pending_ms")));
   }
   if (!json_field::list(status, "waiting_for").empty()) {
-    return text + fmt::format("An erasure is running, and is {}.\n", erasure_wait_text(status));
+    text += fmt::format("An erasure is running, and is {}.\n", erasure_wait_text(status));
   }
   return text + spared_text(status);
 }
@@ -69,8 +69,9 @@ AdminTask admin_erase(AdminCall& call) {
                                        erasure_wait_text(status)));
     }
     co_await pause_for(kErasurePoll);
-    CO_TRY(status, co_await call.client.get("/admin/erasure"));
+    CO_TRY(status, co_await call.client.get("/admin/erasure/progress"));
   }
+  CO_TRY(status, co_await call.client.get("/admin/erasure"));
   co_return call.show(status, "The removed records are erased.\n" + spared_text(status));
 }
 
@@ -96,8 +97,7 @@ CommandSpec admin_erase_command() {
               "The cluster does this by itself within --erase-within. Every node empties its "
               "write-ahead log (WAL), and data objects with removed records are rewritten. Any "
               "retention that is due applies first. The command lists the forks, backups and "
-              "unrecovered or "
-              "abandoned WALs that it spares. It needs format level 11."};
+              "unrecovered or abandoned WALs that it spares. It needs format level 11."};
 }
 
 }  // namespace app

@@ -12,30 +12,41 @@ namespace {
 
 constexpr std::size_t kMaxErasureBody = 64;
 
-AdminJson erasure_json(const Engine& engine) {
-  const stream::ViewPtr view = engine.view();
-  const stream::ErasureState& state = view->erasure;
-  stream::ErasureReport report = stream::report_erasure(*view);
+/// Leaves out the spared holders, which are expensive to list.
+AdminJson erasure_progress_json(const Engine& engine, const stream::View& view) {
+  const stream::ErasureState& state = view.erasure;
+  std::vector<std::string> waits = stream::erasure_waits(view);
   for (const EngineStatus::ObjectDamage& object : engine.status().damaged_objects()) {
-    if (!state.is_running() || report.waiting_for.size() >= stream::kMaxErasureEntries) break;
-    report.waiting_for.push_back("a repair of the data object " + object.name);
+    if (!state.is_running() || waits.size() >= stream::kMaxErasureEntries) break;
+    waits.push_back("a repair of the data object " + object.name);
   }
-  AdminJson spared = AdminJson::array();
-  for (const stream::SparedHolder& one : report.spared) {
-    spared.push_back({{"kind", one.kind}, {"name", one.name}, {"detail", one.detail}});
-  }
-  return {{"available", view->nodes.cluster.supports(stream::feature::kErasure)},
+  return {{"available", view.nodes.cluster.supports(stream::feature::kErasure)},
           {"round", state.round},
           {"finished_round", state.finished_round},
           {"pending", state.has_removals || state.is_running()},
           {"oldest_pending_ms", stream::erasure_age_ms(state, engine.now_ms())},
-          {"waiting_for", report.waiting_for},
-          {"spared", std::move(spared)},
-          {"unlisted_spared", report.unlisted}};
+          {"waiting_for", waits}};
+}
+
+AdminJson erasure_json(const Engine& engine) {
+  const stream::ViewPtr view = engine.view();
+  const stream::ErasureReport report = stream::report_erasure(*view);
+  AdminJson json = erasure_progress_json(engine, *view);
+  json["spared"] = AdminJson::array();
+  for (const stream::SparedHolder& one : report.spared) {
+    json["spared"].push_back({{"kind", one.kind}, {"name", one.name}, {"detail", one.detail}});
+  }
+  json["unlisted_spared"] = report.unlisted;
+  return json;
 }
 
 JsonTask get_erasure(AdminParts& parts, JsonRequest& /*request*/) {
   co_return erasure_json(*parts.node->engine());
+}
+
+JsonTask get_erasure_progress(AdminParts& parts, JsonRequest& /*request*/) {
+  const Engine& engine = *parts.node->engine();
+  co_return erasure_progress_json(engine, *engine.view());
 }
 
 JsonTask post_erasure(AdminParts& parts, JsonRequest& request) {
@@ -56,9 +67,11 @@ AdminSection erasure_section() {
   // clang-format off
   return {"Erasure", {
     {http::kRead, "/admin/erasure", http::kViewer, http::kNoBody, get_erasure,
-     "Returns the state of erasure. While no round is running, it lists what is spared although it "
-     "may hold removed records.",
+     "Returns the state of erasure, and lists what is spared although it may hold removed records.",
      {.response = "ErasureStatus"}},
+    {http::kRead, "/admin/erasure/progress", http::kViewer, http::kNoBody, get_erasure_progress,
+     "Returns the state of erasure without the spared holders. Use it for polling.",
+     {.response = "ErasureProgress"}},
     {http::kPost, "/admin/erasure", http::kOperator, kMaxErasureBody, post_erasure,
      "Begins to erase all records that were removed so far. That is done when `finished_round` "
      "has reached the `round` of this response.",

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "streams/model/content_type.h"
@@ -17,27 +18,50 @@ std::string wal_label(core::Life life) {
   return fmt::format("node {} epoch {}", raw(life.node), raw(life.epoch));
 }
 
-/// Describes the removed records of its parent that a fork has. Empty if there are none.
-std::string describe_spared_fork(const View& view, const StreamRow& row) {
-  const ForkPoint& point = *row.fork;
-  const StreamRow& parent = *view.find(point.parent);
-  const char* how = parent.deleted ? "deleted" : "trimmed";
-  const core::Offset end = parent.deleted ? point.offset : std::min(point.offset, parent.start);
-  if (row.kept < end) {
-    return fmt::format("inherits {} {} records of {}", end - row.kept, how, parent.name);
+/// The records before `end` were removed from the stream `of`.
+struct RemovedPrefix {
+  const StreamRow* of = nullptr;
+  core::Offset end = 0;
+};
+
+/// Returns the longest prefix of a fork that one of its ancestors has removed. `of_parent` is the
+/// result for its parent.
+RemovedPrefix inherited_removals(const StreamRow& fork, const StreamRow& parent,
+                                 RemovedPrefix of_parent) {
+  const core::Offset limit = fork.fork->offset;
+  const core::Offset direct = parent.deleted ? limit : std::min(limit, parent.start);
+  const core::Offset indirect = std::min(limit, of_parent.end);
+  if (indirect > direct) return {of_parent.of, indirect};
+  return {&parent, direct};
+}
+
+/// Describes the removed records of its ancestors that a fork has. Empty if there are none.
+std::string describe_spared_fork(const StreamRow& row, const StreamRow& parent,
+                                 RemovedPrefix removed) {
+  const auto how = [](const StreamRow& from) { return from.deleted ? "deleted" : "trimmed"; };
+  if (row.kept < removed.end) {
+    return fmt::format("{} {} {} records of {}{}", row.start < removed.end ? "inherits" : "keeps",
+                       removed.end - row.kept, how(*removed.of), removed.of->name,
+                       row.start < removed.end ? "" : " for its own forks");
   }
+  const ForkPoint& point = *row.fork;
   const bool has_copy =
       point.sub_offset > 0 && !is_json(row.config.content_type) && row.kept <= point.offset;
   if (!has_copy || (!parent.deleted && parent.start <= point.offset)) return {};
-  return fmt::format("begins with {} bytes of a {} record of {}", point.sub_offset, how,
+  return fmt::format("begins with {} bytes of a {} record of {}", point.sub_offset, how(parent),
                      parent.name);
 }
 
 void add_spared_forks(ErasureReport& report, const View& view) {
   std::size_t count = 0;
+  std::map<core::StreamId, RemovedPrefix> removals;  // A parent's ID is below those of its forks.
   for (const auto& [id, row] : view.streams) {
-    if (!row.fork || row.deleted) continue;
-    std::string detail = describe_spared_fork(view, row);
+    if (!row.fork) continue;
+    const StreamRow& parent = *view.find(row.fork->parent);
+    const RemovedPrefix removed = inherited_removals(row, parent, removals[row.fork->parent]);
+    removals[id] = removed;
+    if (row.deleted) continue;
+    std::string detail = describe_spared_fork(row, parent, removed);
     if (detail.empty()) continue;
     if (++count > kMaxErasureEntries) {
       report.unlisted += 1;
@@ -61,7 +85,10 @@ void add_spared_objects(ErasureReport& report, const View& view) {
   }
 }
 
-std::vector<std::string> reasons_to_wait(const View& view) {
+}  // namespace
+
+std::vector<std::string> erasure_waits(const View& view) {
+  if (!view.erasure.is_running()) return {};
   std::vector<std::string> reasons;
   for (const core::NodeId node : nodes_with_unerased_wals(view)) {
     reasons.push_back(fmt::format("the write-ahead log of node {}", raw(node)));
@@ -71,11 +98,7 @@ std::vector<std::string> reasons_to_wait(const View& view) {
   return reasons;
 }
 
-}  // namespace
-
 ErasureReport report_erasure(const View& view) {
-  // Clients poll a running round, and listing what is spared reads every row.
-  if (view.erasure.is_running()) return {.waiting_for = reasons_to_wait(view)};
   ErasureReport report;
   add_spared_forks(report, view);
   for (const CompletedBackup& backup : view.backups.completed) {

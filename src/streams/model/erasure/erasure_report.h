@@ -8,7 +8,7 @@
 
 namespace stream {
 
-/// Limits the entries of each kind in an ErasureReport.
+/// Limits the spared holders of each kind, and the reasons to wait.
 inline constexpr std::size_t kMaxErasureEntries = 1'000;
 
 /// Something that may hold removed records, and that erasure does not change.
@@ -20,11 +20,14 @@ struct SparedHolder {
 };
 
 struct ErasureReport {
-  std::vector<std::string> waiting_for{};  // Of the running round.
-  std::vector<SparedHolder> spared{};      // Only while no round is running.
-  std::uint64_t unlisted = 0;              // Spared holders beyond the limit.
+  std::vector<SparedHolder> spared{};
+  std::uint64_t unlisted = 0;  // Spared holders beyond the limit.
 };
 
+/// Lists the spared holders. It reads the rows of all streams and objects.
 ErasureReport report_erasure(const View& view);
+
+/// Describes the steps that the running round waits for. Empty if no round is running.
+std::vector<std::string> erasure_waits(const View& view);
 
 }  // namespace stream

@@ -105,6 +105,22 @@ TEST_F(ErasureTest, ADeletedForkKeepsOnlyWhatItsOwnForksInherit) {
             (std::vector<SparedHolder>{{"fork", "c", "inherits 1 deleted records of b"}}));
 }
 
+TEST_F(ErasureTest, AForkOfAForkIsNamed) {
+  const StreamId middle = fork("b", id, 10);
+  const StreamId leaf = fork("c", middle, 10);
+  trim(id, 3);
+  EXPECT_EQ(report_erasure(state).spared,
+            (std::vector<SparedHolder>{{"fork", "b", "inherits 3 trimmed records of a"},
+                                       {"fork", "c", "inherits 3 trimmed records of a"}}));
+  trim(middle, 5);
+  EXPECT_EQ(
+      report_erasure(state).spared,
+      (std::vector<SparedHolder>{{"fork", "b", "keeps 3 trimmed records of a for its own forks"},
+                                 {"fork", "c", "inherits 5 trimmed records of b"}}));
+  trim(leaf, 5);
+  EXPECT_TRUE(report_erasure(state).spared.empty());
+}
+
 TEST_F(ErasureTest, AForkThatCopiedAPartOfARecordIsNamed) {
   create("b", {.life = kLife, .name = "", .fork = ForkPoint{.parent = id, .sub_offset = 7}});
   EXPECT_TRUE(report_erasure(state).spared.empty());

@@ -223,6 +223,13 @@ def test_an_unreadable_object_keeps_the_erasure_from_reporting_success(new_node)
     assert "not finished" in run("admin", "erase", "--admin-endpoint", node.admin_url, "--timeout", "1s", status=1).stderr
     assert node.metric(AGE) > 1
 
+    assert create(node, "parent", data="inherited") == 201
+    assert requests.put(node.stream("fork"), headers={"Stream-Forked-From": "/v1/stream/parent"}, timeout=60).status_code == 201
+    delete(node, "parent")
+    status = erase(node, "--status")
+    assert status["waiting_for"] and [one["name"] for one in status["spared"]] == ["fork"], "a running round hides no holder"
+    delete(node, "fork")
+
     run("admin", "abandon-objects", "--admin-endpoint", node.admin_url, "--i-accept-loss")
     assert [one["kind"] for one in erase(node)["spared"]] == ["abandoned_object"]
 
