@@ -114,7 +114,9 @@ tl::unexpected<core::Error> AdminClient::unsupported(std::string problem) const 
 
 std::uint64_t json_field::number(const ApiJson& object, const char* name) {
   const auto found = object.find(name);
-  return found != object.end() && found->is_number_integer() ? found->get<std::uint64_t>() : 0;
+  if (found == object.end() || !found->is_number_integer()) return 0;
+  const bool is_negative = !found->is_number_unsigned() && found->get<std::int64_t>() < 0;
+  return is_negative ? 0 : found->get<std::uint64_t>();
 }
 
 std::string json_field::text(const ApiJson& object, const char* name) {

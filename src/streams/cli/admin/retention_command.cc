@@ -115,7 +115,10 @@ AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson reques
   if (is_of_stream) request["dry_run"] = false;
   if (!is_of_stream) request["revision"] = json_field::number(preview, "revision");
   CO_TRY(const ApiJson done, co_await post_retention_pages(call, target, request));
-  co_return call.show(done, "Changed. The nodes delete the records in the background.\n");
+  const bool has_changed = json_field::number(done, "changed_streams") > 0;
+  co_return call.show(done, has_changed
+                                ? "Changed. The nodes delete the records in the background.\n"
+                                : "Nothing was changed.\n");
 }
 
 /// The body of a request of this action, from the flags that the action takes.

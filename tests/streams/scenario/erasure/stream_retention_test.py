@@ -102,6 +102,18 @@ def test_a_mistaken_command_changes_nothing(node, words, named):
     assert retention(node)["revision"] == 0
 
 
+def test_the_output_names_no_limit_and_no_change_that_does_not_exist(node):
+    def output(*words):
+        return run("admin", "retention", *words, "--admin-endpoint", node.admin_url).stdout
+    shown = output("set", "--topics", "--max-age", "unlimited", "--max-bytes", "unlimited")
+    assert shown.splitlines()[1].split() == ["topics", "unlimited", "unlimited"]
+    assert output("apply", "--prefix", "mistyped/", "--yes").endswith("Nothing was changed.\n")
+    assert put(node, "chat/1").status_code == 201
+    output("set", "--prefix", "chat/", "--max-age", "1d")
+    assert "\nChanged." in output("apply", "--prefix", "chat/", "--yes")
+    assert "\nChanged." in output("set", "--stream", "chat/1", "--max-age", "2d", "--yes")
+
+
 def test_kafka_reports_the_default_which_new_topics_get(new_kafka_node):
     node = new_kafka_node(**PROMPT).start()
     client = AdminClient({"bootstrap.servers": node.kafka})
