@@ -90,7 +90,7 @@ class Appender {
   ports::Task<core::Result<adapters::HttpAnswer>> look() {
     const auto give_up_at = Clock::now() + wish_.patience;
     for (;;) {
-      auto head = co_await client_.call(core::HttpMethod::head, stream_target(wish_.name));
+      auto head = co_await client_.head(stream_target(wish_.name));
       if (head && head->status == 200) co_return head;
       core::Error error = head ? error_of(*head) : head.error();
       const bool passing =

@@ -29,7 +29,7 @@ constexpr Fact kFacts[] = {
 ports::Task<int> run_head(ports::asio::any_io_executor executor, Endpoints endpoints,
                           std::string name, bool json) {
   StreamClient client(executor, endpoints);
-  const auto answer = co_await client.call(core::HttpMethod::head, stream_target(name));
+  const auto answer = co_await client.head(stream_target(name));
   if (!answer) co_return complain_about("stream head", name, answer.error());
   if (answer->status != 200) co_return complain_about("stream head", name, error_of(*answer));
   nlohmann::ordered_json object{{"name", name}};

@@ -86,7 +86,7 @@ core::Result<ReadWish> read_wish(const Invocation& invocation, ReadMode mode) {
 ports::Task<int> run_read(ports::asio::any_io_executor executor, std::string command,
                           ReadWish wish) {
   StreamClient client(executor, wish.endpoints);
-  const auto head = co_await client.call(core::HttpMethod::head, stream_target(wish.name));
+  const auto head = co_await client.head(stream_target(wish.name));
   if (!head) co_return complain_about(command, wish.name, head.error());
   if (head->status != 200) co_return complain_about(command, wish.name, error_of(*head));
 

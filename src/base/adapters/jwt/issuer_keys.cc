@@ -26,6 +26,12 @@ core::Result<std::string> fetch_jwks(CurlRequest request, const std::atomic<bool
 
 }  // namespace
 
+std::string url_for_messages(std::string_view url) {
+  const core::UrlParts parts = core::split_url(url.substr(0, url.find('?')));
+  return fmt::format("{}{}{}{}", parts.scheme, parts.scheme.empty() ? "" : "://", parts.address,
+                     parts.path);
+}
+
 core::Result<JwksSource> jwks_source(const std::string& url, const std::string& ca_file) {
   const auto origin = curl_origin(url);
   const bool is_local = origin && is_loopback_host(core::split_address(origin->host).host);
@@ -40,7 +46,8 @@ core::Result<JwksSource> jwks_source(const std::string& url, const std::string& 
   request.timeout = kJwksTimeout;
   request.ca_bundle = ca_file;
   request.may_use_proxy = !is_local;
-  return JwksSource{url, [request](const auto& cancel) { return fetch_jwks(request, cancel); }};
+  return JwksSource{url_for_messages(url),
+                    [request](const auto& cancel) { return fetch_jwks(request, cancel); }};
 }
 
 IssuerKeys::IssuerKeys(std::vector<JwtPublicKey> configured, std::optional<JwksSource> source)
@@ -104,9 +111,8 @@ void IssuerKeys::keep_refreshing(const JwksSource& source) {
     const auto refreshed = refresh(source);
     const std::string problem = refreshed ? "" : refreshed.error().context;
     if (!refreshed && problem != logged_problem && !is_stopping_) {
-      spdlog::warn(
-          "access: cannot fetch JWT keys from {}: {}; keeping the previous keys and retrying",
-          source.url, problem);
+      spdlog::warn("access: cannot fetch JWT keys from {}: {}; {}retrying", source.url, problem,
+                   version() > 0 ? "keeping the previous keys and " : "");
     }
     logged_problem = problem;
     std::unique_lock lock(mutex_);

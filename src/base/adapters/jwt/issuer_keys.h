@@ -17,6 +17,9 @@
 
 namespace adapters {
 
+/// Returns `url` without its user, password and query, which can hold secrets.
+std::string url_for_messages(std::string_view url);
+
 /// Where and how often an issuer's JWKS document is fetched.
 struct JwksSource {
   std::string url;  // For messages.

@@ -84,6 +84,19 @@ bool is_undone(const adapters::HttpAnswer& answer) {
   return answer.status == 503 && !is_unknown;
 }
 
+ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::head(std::string target) {
+  CO_TRY(adapters::HttpAnswer response, co_await call(core::HttpMethod::head, target));
+  if (response.status == 403 && !endpoints_.token.empty()) {
+    response.body = "the access token has no grant for this stream";
+  }
+  if (response.status == 401) {
+    target += "?offset=now";
+    auto repeated = co_await call(core::HttpMethod::get, std::move(target));
+    if (repeated && repeated->status == 401) response.body = std::move(repeated->body);
+  }
+  co_return response;
+}
+
 /// Asks one endpoint after the other while nothing can have been acted on.
 ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::enter(Part part,
                                                                     adapters::HttpCall call) {

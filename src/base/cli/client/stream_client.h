@@ -52,6 +52,9 @@ class StreamClient {
                                                        HeaderList headers = {},
                                                        std::string body = {});
 
+  /// Sends HEAD. Its response has no body, so the reason for a refused credential is added as one.
+  ports::Task<core::Result<adapters::HttpAnswer>> head(std::string target);
+
   /// Reads the head only; the rest by read_some().
   ports::Task<core::Result<adapters::HttpAnswer>> begin(std::string target);
   ports::Task<core::Result<std::string>> read_some();

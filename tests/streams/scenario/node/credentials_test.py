@@ -253,11 +253,26 @@ def test_an_invalid_issuers_file_stops_the_node(unstarted, tmp_path):
     for settings, reason in (({"public_keys": ["missing.pem"]}, "missing.pem: the file does not exist"),
                              ({"public_keys": ["key.key"]}, "no PEM public key"),
                              ({"public_keys": ["short.pem"]}, "RSA with 2048"),
-                             ({"jwks_url": "http://keys.invalid/"}, "must be an https:// URL"),
+                             ({"jwks_url": "http://user:secret@keys.invalid/?key=secret"},
+                              "jwks_url http://keys.invalid/: must be an https:// URL"),
                              ({"public_key": "key.pem"}, "issuers[0].public_key: unknown field")):
         write_issuers(tmp_path, **settings)
         assert unstarted.node.start(wait=False).wait_exit() == 2
         assert reason in unstarted.node.output()
+
+
+def test_commands_report_why_a_jwt_is_refused(app, tmp_path):
+    def error(jwt, *words):
+        (tmp_path / "jwt").write_text(jwt)
+        done = app.node.cli(*words, "--token-file", tmp_path / "jwt", check=False)
+        assert done.returncode == 1
+        return done.stderr.decode()
+    exact, expired = app.key.sign("read=chat/1"), app.key.sign("read=chat/1", lifetime_sec=-600)
+    for command in ("read", "head"):
+        assert "expired" in error(expired, "stream", command, "chat/1")
+        assert "no grant for this stream" in error(exact, "stream", command, "chat/10")
+    assert "any grant on 'chat/1' as a prefix" in error(exact, "stream", "ls", "--prefix", "chat/1")
+    assert "read=private" in error(app.key.sign("read=private"), "topic", "ls", "--kafka-endpoint", app.kafka)
 
 
 def test_an_exact_jwt_covers_all_partitions_of_its_topic(app):

@@ -40,7 +40,9 @@ core::Result<std::unique_ptr<ports::JwtKeys>> open_issuer_keys(
       if (!trust) return refuse("jwks_ca", ca_file, trust.error());
     }
     auto checked = adapters::jwks_source(issuer.jwks_url, ca_file);
-    if (!checked) return refuse("jwks_url", issuer.jwks_url, checked.error());
+    if (!checked) {
+      return refuse("jwks_url", adapters::url_for_messages(issuer.jwks_url), checked.error());
+    }
     source = std::move(*checked);
   }
   return std::make_unique<adapters::IssuerKeys>(std::move(keys), std::move(source));

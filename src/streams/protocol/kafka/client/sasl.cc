@@ -58,4 +58,14 @@ core::Result<void> hear_greeting(std::string_view answer) {
   return tl::unexpected<core::Error>(refusal(error));
 }
 
+core::Result<void> read_bearer_response(std::string_view response) {
+  Reader in(response, false);
+  (void)in.i32("correlation id");
+  if (static_cast<ErrorCode>(in.i16("error code")) != kAuthenticationFailed) {
+    return hear_greeting(response);
+  }
+  const std::string reason(in.nullable_string("error message").value_or("no reason was given"));
+  return core::fail(core::Errc::conflict, "authentication failed: " + reason);
+}
+
 }  // namespace kafka

@@ -18,4 +18,7 @@ std::vector<std::string> bearer_greeting(std::string_view token);
 /// The answer to either. conflict: the server says no.
 core::Result<void> hear_greeting(std::string_view answer);
 
+/// The same after bearer_greeting(). A refusal has the server's reason.
+core::Result<void> read_bearer_response(std::string_view response);
+
 }  // namespace kafka
