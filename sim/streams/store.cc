@@ -93,6 +93,9 @@ ports::Task<core::Result<void>> SimStore::remove(std::string name) {
 }
 
 core::Result<void> SimStore::check_readable(const std::string& name) {
+  if (!faults_.unreadable_prefix.empty() && name.starts_with(faults_.unreadable_prefix)) {
+    return fail(Errc::unavailable, "the simulated store refused");
+  }
   if (faults_.is_down || world_.random().chance(faults_.unavailable) ||
       (faults_.unreadable > 0 && world_.random().chance(faults_.unreadable))) {
     return fail(Errc::unavailable, "the simulated store refused");

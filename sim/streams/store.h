@@ -26,6 +26,7 @@ struct StoreFaults {
   core::Time most_latency = std::chrono::milliseconds(2);
   core::Time list_lag{0};             // New objects show up in lists after this.
   std::vector<std::string> phantoms;  // Listed, though they are gone.
+  std::string unreadable_prefix;      // If set, reads of objects with this prefix are unavailable.
   bool is_full = false;               // Nothing new fits.
   bool is_read_only = false;          // Writes are unavailable.
   bool is_down = false;               // All is unavailable.

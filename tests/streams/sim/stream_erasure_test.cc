@@ -17,7 +17,7 @@ TEST_F(StreamErasureTest, ARoundWaitsForADueTrimThatAnOutageOfTheStoreDelays) {
   limited.config.content_type = "text/plain";
   limited.retention.max_bytes = 100;
   ASSERT_TRUE(world.run(kClient, node.create(limited)));
-  store.faults().unreadable = 100;  // A cut within an extent reads the object.
+  store.faults().unreadable_prefix = "data/";  // A cut within an extent reads the object.
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(append("s", std::string(200, 'x')));
 
   const stream::Command begin = stream::BeginErasure{node.life(), timers.wall_now()};
@@ -26,7 +26,7 @@ TEST_F(StreamErasureTest, ARoundWaitsForADueTrimThatAnOutageOfTheStoreDelays) {
   ASSERT_EQ(view().find("s")->start, 0U);
   EXPECT_TRUE(view().erasure.is_running() && view().erasure.erased_wals.empty());
 
-  store.faults().unreadable = 0;
+  store.faults().unreadable_prefix.clear();
   ASSERT_TRUE(world.run_until([this] { return !view().erasure.is_running(); }, seconds(30)));
   EXPECT_EQ(view().find("s")->start, 4U);
 }
