@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "containers/cli/releases/volume_choices.h"
+#include "containers/model/spec/short_list.h"
 
 namespace app {
 namespace {
@@ -15,12 +16,7 @@ namespace {
 constexpr std::size_t kMaxListedInstances = 5;
 
 std::string instance_list_text(const ApiJson& ids) {
-  auto names = ids.get<std::vector<std::string>>();
-  if (names.size() > kMaxListedInstances) {
-    names.resize(kMaxListedInstances);
-    names.push_back(fmt::format("{} more", ids.size() - kMaxListedInstances));
-  }
-  return fmt::format("{}", fmt::join(names, ", "));
+  return container::short_list(ids.get<std::vector<std::string>>(), kMaxListedInstances);
 }
 
 std::string instance_count_text(std::size_t count) {

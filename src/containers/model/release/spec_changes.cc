@@ -10,6 +10,7 @@
 #include "containers/model/compose/project/project_paths.h"
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/service_fields.h"
+#include "containers/model/spec/short_list.h"
 #include "containers/model/uploads/upload_refs.h"
 
 namespace container {
@@ -39,12 +40,7 @@ std::string changed_keys(const std::map<std::string, Value>& before,
       if (differs_at(before, after, key)) keys.insert(key);
     }
   }
-  Words names(keys.begin(), keys.end());
-  if (names.size() > kMaxListedNames) {
-    names.resize(kMaxListedNames);
-    names.push_back(fmt::format("{} more", keys.size() - kMaxListedNames));
-  }
-  return fmt::format("{}", fmt::join(names, ", "));
+  return short_list(Words(keys.begin(), keys.end()), kMaxListedNames);
 }
 
 /// Empty if the image is the same.

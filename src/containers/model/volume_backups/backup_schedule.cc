@@ -9,6 +9,7 @@
 
 #include "base/core/path.h"
 #include "containers/model/drives/mounts.h"
+#include "containers/model/spec/short_list.h"
 #include "containers/model/storage/ceph_facts.h"
 #include "containers/model/volumes/volume_table.h"
 
@@ -54,11 +55,7 @@ core::WallMs next_backup_attempt(const State& state, const VolumeKey& key, Backu
 
 std::string warned_volumes_text(Words names) {
   names.erase(std::unique(names.begin(), names.end()), names.end());
-  if (names.size() > kMaxWarnedVolumes) {
-    names[kMaxWarnedVolumes] = fmt::format("and {} more", names.size() - kMaxWarnedVolumes);
-    names.resize(kMaxWarnedVolumes + 1);
-  }
-  return fmt::format("{}", fmt::join(names, ", "));
+  return short_list(names, kMaxWarnedVolumes, "and ");
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "containers/model/compose/syntax/key_path.h"
 #include "containers/model/spec/placeholders.h"
+#include "containers/model/spec/short_list.h"
 
 namespace container::compose {
 namespace {
@@ -53,14 +54,10 @@ void warn_of_swarm_defaults(const Services& services) {
   // Swarm ignores `restart`, so a file that sets only that key was written for docker compose.
   if (names.empty() && std::ranges::none_of(services, has_policy)) return;
   const Place& first = (names.empty() ? services.begin()->second : services.at(names[0])).place;
-  if (const std::size_t count = names.size(); count > kMaxNamed) {
-    names.resize(kMaxNamed);
-    names.push_back(fmt::format("{} more", count - kMaxNamed));
-  }
   const std::string unrestarted =
       names.empty() ? ""
                     : fmt::format(", and a service without a restart setting ({}) is not restarted",
-                                  fmt::join(names, ", "));
+                                  short_list(names, kMaxNamed));
   first.say_of_key(
       Severity::warning,
       fmt::format("the file looks written for Swarm, but unhealthy containers are not replaced{}: "

@@ -8,6 +8,7 @@
 
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/spec/short_list.h"
 #include "containers/model/volume_jobs/job_rules.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -192,14 +193,10 @@ std::string removed_node_warning(const container::State& state, const std::strin
     if (key.node == node && row.phase == container::VolumePhase::missing) names.push_back(key.name);
   }
   if (names.empty()) return "";
-  if (names.size() > kMaxNamed) {
-    names[kMaxNamed] = fmt::format("and {} more", names.size() - kMaxNamed);
-    names.resize(kMaxNamed + 1);
-  }
   return fmt::format(
       "these volumes of node {0} are now missing: {1}. Join the machine again as {0} to get them "
       "back, or restore them with `clouduler volume import`",
-      node, fmt::join(names, ", "));
+      node, container::short_list(names, kMaxNamed, "and "));
 }
 
 ApiJson volumes_json(const container::State& state, const std::string& stack) {
