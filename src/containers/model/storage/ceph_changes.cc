@@ -153,11 +153,6 @@ core::Result<CephMember*> find_member(CephRow& row, const std::string& node) {
       fmt::format("node '{}' has no disk in the storage; see `clouduler storage status`", node));
 }
 
-bool is_up(const CephReport& report, const CephDisk& disk) {
-  const CephOsd* osd = find_osd(report, disk.uuid);
-  return osd != nullptr && osd->is_up;
-}
-
 core::Result<CephDisk*> find_disk(CephMember& member, const CephReport& report,
                                   const std::string& node, const std::string& name) {
   std::vector<CephDisk*> found;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -101,6 +102,11 @@ struct CephReport {
   bool is_full = false;                 // A disk is so full that Ceph refuses writes.
   bool operator==(const CephReport&) const = default;
 };
+
+inline const CephOsd* find_osd(const CephReport& report, const std::string& uuid) {
+  const auto found = std::ranges::find(report.osds, uuid, &CephOsd::uuid);
+  return found == report.osds.end() ? nullptr : &*found;
+}
 
 struct BucketKeys {
   std::string access_key;

@@ -55,8 +55,7 @@ void assess_space(const CephReport& report, CephHealth& health) {
 void warn_of_failed_disks(const CephRow& row, const CephReport& report, Words& warnings) {
   for (const auto& [node, member] : row.members) {
     for (const CephDisk& disk : member.disks) {
-      const CephOsd* osd = find_osd(report, disk.uuid);
-      if (disk.phase != CephPhase::active || (osd != nullptr && osd->is_up)) continue;
+      if (disk.phase != CephPhase::active || is_up(report, disk)) continue;
       warnings.push_back(fmt::format(
           "the disk {} of node {} is down; if it has failed, run `clouduler storage replace`",
           disk.device, node));
@@ -122,13 +121,13 @@ std::string ceph_name(const std::string& node) {
   return is_valid ? node : "node-" + node;
 }
 
-const CephOsd* find_osd(const CephReport& report, const std::string& uuid) {
-  const auto found = std::ranges::find(report.osds, uuid, &CephOsd::uuid);
-  return found == report.osds.end() ? nullptr : &*found;
+bool is_up(const CephReport& report, const CephDisk& disk) {
+  const CephOsd* osd = find_osd(report, disk.uuid);
+  return osd != nullptr && osd->is_up;
 }
 
 bool all_groups_are_active(const CephReport& report) {
-  return std::ranges::all_of(report.groups, &CephGroup::is_active);
+  return report.has_statistics && std::ranges::all_of(report.groups, &CephGroup::is_active);
 }
 
 OsdIds osds_on(const CephReport& report, const std::string& node) {

@@ -14,8 +14,9 @@ namespace container {
 /// The name of a node's daemons and of its host in the CRUSH map.
 std::string ceph_name(const std::string& node);
 
-const CephOsd* find_osd(const CephReport& report, const std::string& uuid);
+bool is_up(const CephReport& report, const CephDisk& disk);
 
+/// False if the report has no statistics.
 bool all_groups_are_active(const CephReport& report);
 
 using OsdIds = std::set<std::uint32_t>;

@@ -12,8 +12,9 @@ namespace {
 
 using core::Errc;
 
-constexpr std::size_t kMinBucketName = 3;  // S3's rule.
-constexpr std::size_t kMaxStackName = 40;  // Leaves room for the names of one-off runs.
+constexpr std::size_t kMinBucketName = 3;   // S3's rule.
+constexpr std::size_t kMaxBucketName = 63;  // S3's rule.
+constexpr std::size_t kMaxStackName = 40;   // Leaves room for the names of one-off runs.
 constexpr std::size_t kMaxHostName = 253;
 constexpr std::size_t kMaxImageName = 400;
 constexpr std::size_t kMarkerDigits = 16;
@@ -151,11 +152,15 @@ core::Result<Plan> plan_addresses(const Options& options, const Cluster& cluster
 
 }  // namespace
 
+bool is_bucket_name(std::string_view name) {
+  return name.size() >= kMinBucketName && name.size() <= kMaxBucketName && name.front() != '-' &&
+         name.back() != '-' &&
+         std::ranges::all_of(name, [](char c) { return is_lower_alnum(c) || c == '-'; });
+}
+
 core::Result<void> check_options(const Options& options) {
   const std::string& name = options.name;
-  if (name.size() < kMinBucketName || name.size() > kMaxStackName || name.starts_with('-') ||
-      name.ends_with('-') ||
-      !std::ranges::all_of(name, [](char c) { return is_lower_alnum(c) || c == '-'; })) {
+  if (!is_bucket_name(name) || name.size() > kMaxStackName) {
     return core::fail(Errc::invalid,
                       fmt::format("invalid name {}: it also names the bucket, so it must have {} "
                                   "to {} lowercase letters, digits or inner hyphens",

@@ -71,6 +71,9 @@ struct Plan {
   bool builds_image = false;       // `variables` then lacks STREAMS_IMAGE.
 };
 
+/// Whether the cluster's storage accepts this name for a bucket.
+bool is_bucket_name(std::string_view name);
+
 /// Checks what can be checked without a cluster. Fails with `invalid`.
 core::Result<void> check_options(const Options& options);
 

@@ -25,10 +25,8 @@ core::Result<std::string> read_ceph_maps() {
 core::Result<std::string> osd_name_of(const std::string& uuid) {
   TRY(const std::string maps, read_ceph_maps());
   TRY(const container::CephReport report, parse_ceph_report(maps, {}));
-  for (const container::CephOsd& osd : report.osds) {
-    if (osd.uuid == uuid) return fmt::format("osd.{}", osd.id);
-  }
-  return std::string();
+  const container::CephOsd* osd = find_osd(report, uuid);
+  return osd == nullptr ? std::string() : fmt::format("osd.{}", osd->id);
 }
 
 core::Result<container::BucketKeys> create_s3_user(const std::string& name) {

@@ -6,6 +6,7 @@
 
 #include "containers/model/placement/drives.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/stream_stack/stream_stack.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/storage/storage_module.h"
@@ -71,8 +72,7 @@ ports::Task<core::Result<container::CephReport>> report_for_check(StorageModule&
   ports::Timers& timers = storage.context().timers;
   const core::Time deadline = timers.now() + kPeeringTime;
   auto report = co_await storage.report();
-  while (report && !(report->has_statistics && all_groups_are_active(*report)) &&
-         timers.now() < deadline) {
+  while (report && !all_groups_are_active(*report) && timers.now() < deadline) {
     co_await timers.sleep_until(timers.now() + std::chrono::seconds(1));
     report = co_await storage.report();
   }
@@ -187,11 +187,6 @@ ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
   co_return ApiJson{{"plan", change->plan}, {"warnings", change->warnings}};
 }
 
-bool is_bucket_name(const std::string& name) {
-  return name.size() >= 3 && name.size() <= 63 && name.front() != '-' && name.back() != '-' &&
-         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
-}
-
 /// Fails unless every reachable node that uses the storage has a gateway.
 core::Result<void> check_gateways(const StorageModule::Progress& nodes) {
   for (const auto& [name, node] : nodes) {
@@ -218,7 +213,7 @@ ApiTask create_storage_bucket(ApiCall& call) {
   StorageModule& storage = *call.options.modules.storage;
   CO_TRY_VOID(check_names(call.body, {"name"}));
   CO_TRY(const std::string name, required_text(call.body, "name"));
-  if (!is_bucket_name(name)) {
+  if (!container::stream_stack::is_bucket_name(name)) {
     co_return core::fail(Errc::invalid,
                          fmt::format("the bucket name '{:.80}' must have 3 to 63 lowercase "
                                      "letters, digits and inner hyphens",
