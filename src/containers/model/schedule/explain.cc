@@ -13,6 +13,7 @@
 #include "containers/model/schedule/spread.h"
 #include "containers/model/schedule/unit.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_groups.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -119,10 +120,9 @@ std::string explain_scattered_volumes(const State& state, const InstanceKey& ins
   if (apart == volumes.end()) return "";
   // A volume cannot move to a node that has its own copy of it.
   if (state.volumes.rows.contains({apart[1].name, apart[0].node})) std::swap(apart[0], apart[1]);
-  return fmt::format(
-      "; volume {0} is on node {1}, and volume {2} on node {3}: run `clouduler volume move {2} "
-      "--to {1} --node {3}`",
-      apart[0].name, apart[0].node, apart[1].name, apart[1].node);
+  return fmt::format("; volume {} is on node {}, and volume {} on node {}: run `{}`", apart[0].name,
+                     apart[0].node, apart[1].name, apart[1].node,
+                     volume_move_text(apart[1], apart[0].node));
 }
 
 /// The remedy if an image volume keeps the unit's placed members away from the others' data.
@@ -130,8 +130,8 @@ std::string explain_data_apart(const Board& board, const Unit& unit) {
   const std::optional<DataApart> apart = find_data_apart(board, unit);
   if (!apart) return "";
   return fmt::format(
-      "; to bring their data together, run `clouduler volume move {} --to {} --node {}`",
-      apart->volume.name, board.state().nodes.at(apart->needed_on).name, apart->volume.node);
+      "; to bring their data together, run `{}`",
+      volume_move_text(apart->volume, board.state().nodes.at(apart->needed_on).name));
 }
 
 Explanation explain_full_network(const State& state, const std::string& network) {

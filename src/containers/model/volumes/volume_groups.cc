@@ -127,16 +127,19 @@ Texts separated_volumes(const State& before, const State& state, const std::stri
       if (!one.can_move && !one.pin.may_fail_over) continue;
       const VolumeKey& key = one.pin.volume;
       texts[key.name] = fmt::format(
-          "is on node {0}, but {1} must run on node {2}, where {3} has data. Run `clouduler volume "
-          "move {4} --to {2} --node {0}` first",
+          "is on node {0}, but {1} must run on node {2}, where {3} has data. Run `{4}` first",
           key.node, text_of(instance), state.nodes.at(anchor.pin.node).name, text_of(anchor.member),
-          key.name);
+          volume_move_text(key, state.nodes.at(anchor.pin.node).name));
     }
   }
   return texts;
 }
 
 }  // namespace
+
+std::string volume_move_text(const VolumeKey& copy, const std::string& node) {
+  return fmt::format("clouduler volume move {} --to {} --node {}", copy.name, node, copy.node);
+}
 
 Texts find_separated_volumes(const State& before, const State& after, const std::string& stack) {
   if (after.volumes.rows.empty()) return {};

@@ -7,6 +7,9 @@
 
 namespace container {
 
+/// The command that moves a local copy to `node`.
+std::string volume_move_text(const VolumeKey& copy, const std::string& node);
+
 /// Services that must run on one node can have their data on different nodes, for example if one of
 /// them was scaled to 0 during a failover or a move. The scheduler would then leave an image's
 /// volume behind, or find no node.
