@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/cli/client/client_flags.h"
+#include "base/cli/shell_quote.h"
 #include "main/command_line.h"
 #include "main/help.h"
 
@@ -44,19 +45,6 @@ std::string words_of(const std::vector<Choice>& list) {
   std::string words;
   for (const Choice& choice : list) words += (words.empty() ? "" : " ") + choice.word;
   return words;
-}
-
-/// Inside single quotes of a shell.
-std::string shell_escaped(const std::string& text) {
-  std::string out;
-  for (const char c : text) {
-    if (c == '\'') {
-      out += "'\\''";
-    } else {
-      out += c;
-    }
-  }
-  return out;
 }
 
 std::string bash_script(const Choices& choices) {
@@ -113,8 +101,8 @@ std::string fish_script(const Choices& choices) {
     for (const Choice& choice : list) {
       const bool flag = choice.word.starts_with("--");
       script +=
-          fmt::format("complete -c clouduler -n '{}' {} {} -d '{}'\n", when, flag ? "-l" : "-a",
-                      flag ? choice.word.substr(2) : choice.word, shell_escaped(choice.help));
+          fmt::format("complete -c clouduler -n '{}' {} {} -d {}\n", when, flag ? "-l" : "-a",
+                      flag ? choice.word.substr(2) : choice.word, shell_quoted(choice.help));
     }
   }
   return script;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/adapters/clock/asio_timers.h"
+#include "base/cli/shell_quote.h"
 #include "base/cli/tell.h"
 #include "base/core/encoding/size_unit.h"
 #include "containers/adapters/volume_copies/local_volume_copies.h"
@@ -22,9 +23,7 @@ std::string shell_word(const std::string& word) {
   constexpr const char* kPlain =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,=@+";
   if (!word.empty() && word.find_first_not_of(kPlain) == std::string::npos) return word;
-  std::string quoted = "'";
-  for (const char letter : word) quoted += letter == '\'' ? "'\\''" : std::string(1, letter);
-  return quoted + "'";
+  return shell_quoted(word);
 }
 
 std::string deploy_command_text(const std::string& stack, const Flags& flags) {

@@ -10,6 +10,7 @@
 #include "base/adapters/files/file_start.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/tls/keys.h"
+#include "base/cli/shell_quote.h"
 #include "base/cli/tell.h"
 #include "base/core/encoding/ascii.h"
 #include "containers/adapters/identity/certificate.h"
@@ -87,14 +88,11 @@ core::Result<void> update_stream_certificate(const std::string& directory,
 core::Result<void> write_client_file(const std::string& directory,
                                      const container::stream_stack::Plan& plan) {
   std::error_code ignored;
-  std::string quoted;
-  for (const char c : std::filesystem::absolute(directory + "/ca.pem", ignored).string()) {
-    quoted += c == '\'' ? "'\\''" : std::string(1, c);
-  }
+  const std::string ca = std::filesystem::absolute(directory + "/ca.pem", ignored).string();
   return adapters::replace_file(
       directory, "client.env",
-      fmt::format("{}export CLOUDULER_KAFKA_TLS=true\nexport CLOUDULER_TLS_CA='{}'\n",
-                  stream_endpoint_lines(plan), quoted));
+      fmt::format("{}export CLOUDULER_KAFKA_TLS=true\nexport CLOUDULER_TLS_CA={}\n",
+                  stream_endpoint_lines(plan), shell_quoted(ca)));
 }
 
 }  // namespace
