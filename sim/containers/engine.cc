@@ -179,13 +179,6 @@ Task<Result<void>> SimEngine::pull(std::string image, bool always) {
   co_return co_await ask(std::move(fetch), ports::kPullSilence);
 }
 
-Task<Result<bool>> SimEngine::has_image(std::string image) {
-  std::function<Result<bool>()> look = [&machine = machine_, image] {
-    return machine.images.contains(image);
-  };
-  co_return co_await ask(std::move(look), ports::kLookLimit);
-}
-
 Task<Result<ports::ImageFacts>> SimEngine::inspect_image(std::string image) {
   using Facts = Result<ports::ImageFacts>;
   std::function<Facts()> look = [&machine = machine_, image]() -> Facts {

@@ -207,9 +207,6 @@ class ContainerEngine : public ContainerLogs {
   /// Changes a container's name without interrupting it. conflict: the name is taken.
   virtual Task<core::Result<void>> rename(std::string id, std::string name) = 0;
 
-  /// Whether the image is on this machine. Contacts no registry.
-  virtual Task<core::Result<bool>> has_image(std::string image) = 0;
-
   /// Contacts no registry. not_found: the image is not on this machine.
   virtual Task<core::Result<ImageFacts>> inspect_image(std::string image) = 0;
 

@@ -194,11 +194,6 @@ TEST_P(ContainerEngineContract, ItTellsWhoEndedAContainer) {
   EXPECT_EQ(both->at(stopped), ports::EndedBy::engine);
 }
 
-TEST_P(ContainerEngineContract, ItReportsWhetherAnImageIsPresent) {
-  EXPECT_TRUE(run(engine().has_image(config(Does::sleep).image)).value());
-  EXPECT_FALSE(run(engine().has_image("clouduler/no-such-image:1")).value());
-}
-
 TEST_P(ContainerEngineContract, AContainerHasTheIdOfItsImage) {
   const ContainerConfig sleeper = config(Does::sleep);
   const std::string id = run(engine().create(sleeper)).value();
@@ -371,7 +366,7 @@ TEST_P(ContainerEngineContract, OnlyAVolumeThatIsAViewOfADirectoryCanBeRemoved) 
   EXPECT_EQ(run(engine().volumes("contract-view", "yes")).value(), left);
 }
 
-TEST_P(ContainerEngineContract, TheVolumesOfAMissingImageAreNotKnown) {
+TEST_P(ContainerEngineContract, OnlyAnImageThatIsPresentCanBeInspected) {
   const ports::ImageFacts image = run(engine().inspect_image(config(Does::sleep).image)).value();
   EXPECT_TRUE(image.volumes.empty());
   EXPECT_EQ(image.user, "");

@@ -238,13 +238,9 @@ Task<Result<void>> DockerEngine::remove(std::string id) {
 
 // ---- images ------------------------------------------------------------------------------------
 
-Task<Result<bool>> DockerEngine::has_image(std::string image) {
-  return api_.exists("/images/" + encoded(image) + "/json");
-}
-
 Task<Result<void>> DockerEngine::pull(std::string image, bool always) {
   if (!always) {
-    CO_TRY(const bool is_here, co_await has_image(image));
+    CO_TRY(const bool is_here, co_await api_.exists("/images/" + encoded(image) + "/json"));
     if (is_here) co_return Result<void>();
   }
   co_return co_await fetch(std::move(image));

@@ -34,7 +34,6 @@ class DockerEngine final : public ports::ContainerEngine {
   ports::Task<core::Result<void>> remove(std::string id) override;
   ports::Task<core::Result<void>> rename(std::string id, std::string name) override;
   ports::Task<core::Result<void>> pull(std::string image, bool always) override;
-  ports::Task<core::Result<bool>> has_image(std::string image) override;
   ports::Task<core::Result<ports::ImageFacts>> inspect_image(std::string image) override;
   ports::Task<core::Result<std::string>> digest(std::string image) override;
   ports::Task<core::Result<ports::NetworkConfig>> ensure_network(

@@ -53,8 +53,9 @@ Task<Result<void>> ImagePrefetch::obtain(ImageRequest request) {
   if (request.mode != PullMode::never) {
     co_return co_await images_.prefetch(request.image, request.mode == PullMode::always);
   }
-  CO_TRY(const bool is_here, co_await ports_.engine.has_image(request.image));
-  if (is_here) co_return Result<void>();
+  const auto image = co_await ports_.engine.inspect_image(request.image);
+  if (image) co_return Result<void>();
+  if (image.error().code != core::Errc::not_found) co_return tl::unexpected(image.error());
   co_return core::fail(
       core::Errc::not_found,
       fmt::format("image {} is not on the node, and pull_policy is never", request.image));
