@@ -1,4 +1,5 @@
 """Volume backups and quotas on real CephFS, with PostgreSQL under a client that records its commits."""
+import functools
 import json
 import re
 import subprocess
@@ -8,6 +9,7 @@ import pytest
 from ceph_cluster import TIMEOUT_SEC
 from ceph_lab import DATABASE, MOUNT, ceph_lab
 from conftest import wait_for
+from container_cluster import run_cli
 from docker_host import run
 from drive_cluster import shell_service
 from released_binaries import may_build_a_release, releases
@@ -18,13 +20,7 @@ DATABASE_VOLUME = "drive:shared/db"
 COUNTER_SCRIPT = "exec 3>>/data/numbers; i=$(wc -l </data/numbers); while :; do echo $i >&3; i=$((i + 1)); sleep 0.05; done"
 OBSERVER_SCRIPT = "exec 3>>/data/seen; while :; do stat -c %s /first/numbers >&3 || true; sleep 0.3; done"
 
-
-def cli(lab, group, verb, *words, status=0):
-    done = subprocess.run([lab.first.binary, group, verb, "--api", lab.first.url, *map(str, words)], text=True, timeout=TIMEOUT_SEC * 2,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    print(f"$ clouduler {group} {verb} {' '.join(map(str, words))}\n{done.stdout}")
-    assert done.returncode == status
-    return done.stdout
+cli = functools.partial(run_cli, timeout=TIMEOUT_SEC * 2)
 
 
 @pytest.fixture(scope="module")

@@ -153,6 +153,15 @@ class ContainerNode:
         return self.host.docker("ps", "-q", "--filter", "label=io.clouduler.cluster").split()
 
 
+def run_cli(cluster, group, verb, *words, status=0, timeout=PATIENCE_SEC):
+    """Runs a command outside the hosts against the first node, checks its exit status, and returns both outputs."""
+    done = subprocess.run([cluster.first.binary, group, verb, "--api", cluster.first.url, *map(str, words)], text=True, timeout=timeout,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    print(f"$ clouduler {group} {verb} {' '.join(map(str, words))}\n{done.stdout}")
+    assert done.returncode == status, f"exit status {done.returncode}"
+    return done.stdout
+
+
 class ContainerCluster:
     """`nodes` by name: a, b, c ... The first one founds the cluster, the others join it."""
 

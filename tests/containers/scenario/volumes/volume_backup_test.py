@@ -10,8 +10,8 @@ import subprocess
 
 import pytest
 import requests
-from conftest import PATIENCE_SEC, wait_for
-from container_cluster import ContainerCluster
+from conftest import wait_for
+from container_cluster import ContainerCluster, run_cli
 from docker_host import Network, run
 from moving_data_test import directory, fill, snapshot
 from s3_server import PROGRAM as VERSITYGW
@@ -21,18 +21,12 @@ PASSWORD = "correct horse"
 
 
 class BackupCluster(ContainerCluster):
+    cli = run_cli
+
     def __init__(self, network, folder, names):
         super().__init__(network, folder / f"shared-{names}", names=names)
         self.folder, self.repository = folder, folder / "nas/volumes"
         (folder / "password").write_text(PASSWORD + "\n")
-
-    def cli(self, group, verb, *words, status=0):
-        """Returns both outputs."""
-        done = subprocess.run([self.first.binary, group, verb, "--api", self.first.url, *map(str, words)], text=True, timeout=PATIENCE_SEC,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        print(f"$ clouduler {group} {verb} {' '.join(map(str, words))}\n{done.stdout}")
-        assert done.returncode == status
-        return done.stdout
 
     def set_up(self, *flags, repository=None, **options):
         password = self.folder / "password"
