@@ -101,7 +101,8 @@ TEST(VolumeBackupTest, ACopyThatIsBeingRetiredOrDeletedIsNotSaved) {
   table.rows.at({"shop_db.retired-7", "a"}).phase = VolumePhase::retiring;
   table.rows.at({"shop_db", ""}).phase = VolumePhase::deleting;
   const VolumeTable saved = saved_volumes(table);
-  EXPECT_EQ(saved.rows.size(), 2u);
+  EXPECT_THAT(saved.rows,
+              ElementsAre(Key(VolumeKey{"logs_state", "c"}), Key(VolumeKey{"shop.db.1_01", "b"})));
   EXPECT_THAT(saved.aliases, ElementsAre(Key("shop.db.1:/cache")));
 }
 

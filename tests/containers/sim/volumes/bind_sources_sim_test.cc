@@ -6,6 +6,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "containers/model/compose/project/project_paths.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/service/api/deploy_request.h"
 #include "sim/containers/volumes/sim_volume_copies.h"
 #include "tests/containers/sim/volumes/api_cluster.h"
@@ -338,6 +339,8 @@ TEST_F(BindSourceTest, ASourceMayCrossTheUploadLimitInBothDirections) {
 }
 
 TEST(BindSourceFaultTest, AnUpdateSurvivesAKillAtAnyTime) {
+  int kills_during_update = 0;
+  int power_cuts_during_update = 0;
   for (std::uint64_t seed = 0; seed < 24; ++seed) {
     SCOPED_TRACE(seed);
     BindCluster cluster(seed);
@@ -346,6 +349,13 @@ TEST(BindSourceFaultTest, AnUpdateSurvivesAKillAtAnyTime) {
         static_cast<std::uint32_t>(cluster.bind()["node"].get<std::string>()[1] - '0');
     ASSERT_TRUE(cluster.put(uploaded(version(2))));
     cluster.api.world().run_for(milliseconds(seed * 30));
+    // A request to the API would let time pass before the fault.
+    const container::StatePtr view = cluster.api.host(node).daemon()->view();
+    const bool is_updating = std::ranges::any_of(view->volumes.rows, [&view](const auto& copy) {
+      return container::awaits_follow(*view, copy.first) ||
+             copy.second.phase == VolumePhase::retiring;
+    });
+    if (is_updating) ++(seed % 2 == 0 ? kills_during_update : power_cuts_during_update);
     seed % 2 == 0 ? cluster.api.kill_daemon(node) : cluster.api.cut_power(node);
     cluster.api.world().run_for(seconds(2));
     cluster.api.start_all();
@@ -355,6 +365,8 @@ TEST(BindSourceFaultTest, AnUpdateSurvivesAKillAtAnyTime) {
     EXPECT_THAT(cluster.copies(VolumePhase::retired), ElementsAre(version(1)));
     EXPECT_EQ(cluster.api.failure(), "");
   }
+  EXPECT_GT(kills_during_update, 0);
+  EXPECT_GT(power_cuts_during_update, 0);
 }
 
 }  // namespace
