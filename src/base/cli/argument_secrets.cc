@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <cstring>
 #include <utility>
+
+#include "base/core/encoding/number.h"
+#include "base/core/url.h"
 
 namespace app {
 namespace {
@@ -43,8 +47,12 @@ std::vector<TextRange> passwords_in(std::string_view word) {
   const std::size_t scheme = word.find("://");
   if (scheme == std::string_view::npos) return found;
   const std::size_t begin = scheme + 3;
-  // As in libpq, only a slash ends the search for the '@': a password may contain a '?'.
-  const std::size_t end = word.substr(0, word.find('/', begin)).rfind('@');
+  // A password may contain an unescaped '?' or '/'. The first slash therefore ends the search for
+  // the '@' only if the text before it has no colon or is a valid HOST:PORT.
+  const std::string_view before_slash = word.substr(0, word.find('/', begin));
+  const auto port = core::split_address(before_slash.substr(begin)).port;
+  const bool is_address = !port || core::parse_number<std::uint16_t>(*port).has_value();
+  const std::size_t end = (is_address ? before_slash : word).rfind('@');
   const bool has_user = end != std::string_view::npos && end > begin;
   const std::size_t colon = word.find(':', begin);
   const bool has_password = has_user && colon < end;

@@ -18,10 +18,13 @@ constexpr std::size_t kMaxIssuerText = 1024;  // The limit of a stored token's g
 core::Result<void> read_setting(const nlohmann::json& value, std::string& into) {
   if (value.is_string()) into = value.get<std::string>();
   if (value.is_string() && into.size() <= kMaxIssuerText && !core::has_controls(into)) return {};
+  std::string shown = value.dump(-1, ' ', true);
+  // A URL can have a password before an '@', and a key in its query.
+  if (shown.find_first_of("@?") != std::string::npos) shown = "the value";
   return core::fail(
       core::Errc::invalid,
-      fmt::format("{:.80} must be a string of at most {} bytes, without control characters",
-                  value.dump(-1, ' ', true), kMaxIssuerText));
+      fmt::format("{:.80} must be a string of at most {} bytes, without control characters", shown,
+                  kMaxIssuerText));
 }
 
 core::Result<void> read_setting(const nlohmann::json& value, std::vector<std::string>& into) {

@@ -105,6 +105,8 @@ TEST(ArgumentSecretsTest, PasswordsInUrlsAreFound) {
             "a;b=;c;");
   EXPECT_EQ(found("postgres://u:a?b@h/d"), "a?b;");
   EXPECT_EQ(found("postgres://u:a?password=b@h/d"), "a?password=b@h/d;");
+  EXPECT_EQ(found("postgres://u:a/b@h/d"), "a/b;");
+  EXPECT_EQ(found("http://u:a@b/c@h"), "a@b/c;");
   EXPECT_EQ(found("postgres://u@h:5432/d"), "");
   EXPECT_EQ(found("http://127.0.0.1:80/a:b@c"), "");
   EXPECT_EQ(found("one:two@three"), "");

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/adapters/curl/curl_client.h"
@@ -27,9 +28,19 @@ core::Result<std::string> fetch_jwks(CurlRequest request, const std::atomic<bool
 }  // namespace
 
 std::string url_for_messages(std::string_view url) {
-  const core::UrlParts parts = core::split_url(url.substr(0, url.find('?')));
-  return fmt::format("{}{}{}{}", parts.scheme, parts.scheme.empty() ? "" : "://", parts.address,
-                     parts.path);
+  const std::size_t colon = url.find(':');
+  const bool has_scheme = colon > 0 && colon == core::split_url(url).scheme.size();
+  const std::string scheme(url.substr(0, has_scheme ? colon + 3 : 0));
+  url.remove_prefix(scheme.size());
+  const std::string_view visible = url.substr(0, url.find_first_of("?#"));
+  const std::size_t at = url.rfind('@');
+  if (at != std::string_view::npos && url.find(':') < at && url.find_first_of("/?#") < at) {
+    // The '@' either ends a password with unescaped characters, or is in the path or the query.
+    return fmt::format("{}***{}", scheme, visible.substr(std::min(at, visible.size())));
+  }
+  const std::size_t user_end = visible.rfind('@', visible.find('/'));
+  const std::size_t host = user_end == std::string_view::npos ? 0 : user_end + 1;
+  return fmt::format("{}{}", scheme, visible.substr(host));
 }
 
 core::Result<JwksSource> jwks_source(const std::string& url, const std::string& ca_file) {

@@ -17,7 +17,8 @@
 
 namespace adapters {
 
-/// Returns `url` without its user, password and query, which can hold secrets.
+/// Returns `url` without its user, password and query, which can hold secrets. If the end of a
+/// password is ambiguous, `***` replaces all text that could be secret.
 std::string url_for_messages(std::string_view url);
 
 /// Where and how often an issuer's JWKS document is fetched.

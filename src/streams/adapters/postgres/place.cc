@@ -103,6 +103,14 @@ std::string or_else(const char* value, const char* otherwise) {
   return value == nullptr || *value == '\0' ? otherwise : value;
 }
 
+/// libpq reads `USER:A/B@HOST/DB` as the port `A` and the database `B@HOST/DB`. Logs show both.
+bool has_slash_in_password(const PQconninfoOption* options) {
+  const std::string ports = or_else(value_of(options, "port"), "");
+  const std::string database = or_else(value_of(options, "dbname"), "");
+  return ports.find_first_not_of("0123456789,") != std::string::npos &&
+         database.find('@') != std::string::npos;
+}
+
 }  // namespace
 
 bool is_public_option(std::string_view keyword) {
@@ -129,7 +137,7 @@ core::Result<PostgresPlace> parse_postgres_url(const std::string& url) {
       PQconninfoParse(plain.c_str(), &complaint), PQconninfoFree);
   const std::unique_ptr<char, decltype(&PQfreemem)> owned(complaint, PQfreemem);
   // What libpq says may quote the URL, password and all.
-  if (!options) {
+  if (!options || has_slash_in_password(options.get())) {
     return fail(Errc::invalid,
                 "must be postgres://USER:PASSWORD@HOST:PORT/DATABASE?OPTIONS, where OPTIONS are "
                 "libpq options, schema=NAME or assume_durable=on; write special characters as %XX");

@@ -90,6 +90,7 @@ def test_completion_scripts_are_accepted_by_the_shell():
     (["stream"], ["missing command"]),
     (["serve", "--meta-url", "mysql://h/d"], ["--meta-url mysql://h/d", "sqlite:PATH"]),
     (["serve", "--meta-url", "postgres://u@h/d?schema=X"], ["postgres://u@h/d?schema=X", "lower-case letters"]),
+    (["serve", "--meta-url", "postgres://u:slash/pw@h/d"], ["postgres://u:***@h/d", "write special characters as %XX"]),
     (["serve", "--meta-url", "postgres://u@h/d"], ["--wal", "PostgreSQL", "chain+file://DIR"]),
     (["fsck", "--meta-url", "postgres://u@h/d", "--wal", "chain+file://w"], ["PostgreSQL", "cannot be checked offline"]),
     (["serve", "--storage", "s3://KEY:SECRET@bucket"], ["--storage s3://...: ", "must not contain credentials"]),

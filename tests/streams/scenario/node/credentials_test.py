@@ -261,6 +261,15 @@ def test_an_invalid_issuers_file_stops_the_node(unstarted, tmp_path):
         assert reason in unstarted.node.output()
 
 
+@pytest.mark.parametrize("url", [
+    "https://user:s3cret/s3cret@127.0.0.1/", "https://user:s3cret?s3cret@127.0.0.1/",
+    "https://user:s3cret@127.0.0.1/\n", ["https://127.0.0.1/?key=s3cret"]])
+def test_the_error_for_a_jwks_url_has_no_secret(unstarted, tmp_path, url):
+    write_issuers(tmp_path, jwks_url=url)
+    assert unstarted.node.start(wait=False).wait_exit() == 2
+    assert "must be" in unstarted.node.output() and "s3cret" not in unstarted.node.output()
+
+
 def test_commands_report_why_a_jwt_is_refused(app, tmp_path):
     def error(jwt, *words):
         (tmp_path / "jwt").write_text(jwt)
