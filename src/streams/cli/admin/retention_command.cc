@@ -115,10 +115,13 @@ AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson reques
   if (is_of_stream) request["dry_run"] = false;
   if (!is_of_stream) request["revision"] = json_field::number(preview, "revision");
   CO_TRY(const ApiJson done, co_await post_retention_pages(call, target, request));
-  const bool has_changed = json_field::number(done, "changed_streams") > 0;
-  co_return call.show(done, has_changed
-                                ? "Changed. The nodes delete the records in the background.\n"
-                                : "Nothing was changed.\n");
+  // The count covers only effective limits. A stored setting can change without affecting them.
+  std::string outcome = is_of_stream ? "Saved. The stream's effective limits stay the same.\n"
+                                     : "No effective limit was changed.\n";
+  if (json_field::number(done, "changed_streams") > 0) {
+    outcome = "Changed. The nodes delete the records in the background.\n";
+  }
+  co_return call.show(done, outcome);
 }
 
 /// The body of a request of this action, from the flags that the action takes.

@@ -107,11 +107,24 @@ def test_the_output_names_no_limit_and_no_change_that_does_not_exist(node):
         return run("admin", "retention", *words, "--admin-endpoint", node.admin_url).stdout
     shown = output("set", "--topics", "--max-age", "unlimited", "--max-bytes", "unlimited")
     assert shown.splitlines()[1].split() == ["topics", "unlimited", "unlimited"]
-    assert output("apply", "--prefix", "mistyped/", "--yes").endswith("Nothing was changed.\n")
+    assert output("apply", "--prefix", "mistyped/", "--yes").endswith("No effective limit was changed.\n")
     assert put(node, "chat/1").status_code == 201
     output("set", "--prefix", "chat/", "--max-age", "1d")
     assert "\nChanged." in output("apply", "--prefix", "chat/", "--yes")
     assert "\nChanged." in output("set", "--stream", "chat/1", "--max-age", "2d", "--yes")
+
+
+def test_a_setting_that_changes_no_effective_limit_is_reported_as_saved(node):
+    def outcome(*words):
+        return run("admin", "retention", *words, "--yes", "--admin-endpoint", node.admin_url).stdout.splitlines()[-1]
+    assert put(node, "chat/1").status_code == 201
+    assert outcome("set", "--stream", "chat/1", "--max-age", "unlimited").startswith("Saved.")
+    retention(node, "set", "--prefix", "chat/", "--max-age", "1d")
+    assert outcome("apply") == "No effective limit was changed."  # The stream stores the default, but is exempt.
+    assert limits(node, "chat/1")[0] != "86400"
+    assert outcome("set", "--stream", "chat/1", "--max-age", "1d").startswith("Changed.")
+    assert outcome("unset", "--stream", "chat/1").startswith("Saved.")
+    assert limits(node, "chat/1") == ("86400", None)
 
 
 def test_kafka_reports_the_default_which_new_topics_get(new_kafka_node):
