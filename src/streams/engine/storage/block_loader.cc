@@ -62,13 +62,8 @@ BlockLoader::Load::Load(const ports::asio::any_io_executor& executor, const Bloc
       blocks_(group.blocks.begin(), group.blocks.end()),
       reason_(reason),
       is_urgent_(reason != LoadReason::readahead),
-      done_(executor) {
+      result_(executor) {
   for (const stream::BlockInfo& block : blocks_) bytes_ += block.length;
-}
-
-ports::Task<core::Result<CachedPtr>> BlockLoader::Load::result() {
-  while (!result_) co_await done_.wait();
-  co_return *result_;
 }
 
 BlockLoader::BlockLoader(ports::asio::any_io_executor executor, ports::ObjectStore& store,
@@ -277,8 +272,7 @@ void BlockLoader::finish(const LoadPtr& load, core::Result<CachedPtr> result, bo
     shared_.erase(load->key());
     if (result) cache_.insert(load->key(), *result, is_optional_load(load->reason_));
   }
-  load->result_ = std::move(result);
-  load->done_.notify_all();
+  load->result_.set(std::move(result));
 }
 
 ports::Task<core::Result<CachedPtr>> BlockLoader::load_index(core::ObjectId object) {

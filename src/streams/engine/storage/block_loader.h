@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/core/result.h"
-#include "base/ports/signal.h"
+#include "base/ports/shared_result.h"
 #include "streams/engine/engine_status.h"
 #include "streams/engine/storage/block_cache.h"
 #include "streams/engine/storage/damaged_objects.h"
@@ -54,7 +54,7 @@ class BlockLoader {
     Load(const ports::asio::any_io_executor& executor, const BlockGroup& group, LoadReason reason);
 
     /// The caller must keep the load alive.
-    ports::Task<core::Result<CachedPtr>> result();
+    ports::Task<core::Result<CachedPtr>> result() { return result_.wait(); }
 
    private:
     friend class BlockLoader;
@@ -71,8 +71,7 @@ class BlockLoader {
     bool is_queued_ = false;
     bool is_alone_ = false;  // It failed in a shared request, perhaps because of a neighbor.
     std::multimap<BlockKey, std::shared_ptr<Load>>::iterator place_;
-    std::optional<core::Result<CachedPtr>> result_;
-    ports::Signal done_;
+    ports::SharedResult<core::Result<CachedPtr>> result_;
   };
   using LoadPtr = std::shared_ptr<Load>;
 

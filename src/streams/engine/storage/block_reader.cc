@@ -202,8 +202,8 @@ ports::Task<std::vector<core::Result<BlockReader::IndexPtr>>> BlockReader::index
       loads.emplace_back(cached, cached ? nullptr : start_index(objects[i]));
     }
     for (const auto& [cached, load] : loads) {
-      while (load && !load->result) co_await load->done.wait();
-      const core::Result<CachedPtr> part = load ? *load->result : cached;
+      core::Result<CachedPtr> part = cached;
+      if (load) part = co_await load->result.wait();
       found.push_back(part.map([](const CachedPtr& one) { return one->index; }));
     }
   }
@@ -213,8 +213,7 @@ ports::Task<std::vector<core::Result<BlockReader::IndexPtr>>> BlockReader::index
 ports::Task<core::Result<CachedPtr>> BlockReader::index_part(core::ObjectId object) {
   if (CachedPtr cached = cache_.find({object, BlockKey::kIndex})) co_return cached;
   const std::shared_ptr<IndexLoad> load = start_index(object);
-  while (!load->result) co_await load->done.wait();
-  co_return *load->result;
+  co_return co_await load->result.wait();
 }
 
 std::shared_ptr<BlockReader::IndexLoad> BlockReader::start_index(core::ObjectId object) {
@@ -232,8 +231,7 @@ ports::Task<void> BlockReader::run_index(core::ObjectId object, std::shared_ptr<
   const core::Result<CachedPtr> index = co_await loader_.load_index(object);
   if (alive.expired()) co_return;
   index_loads_.erase(object);
-  load->result = index;
-  load->done.notify_all();
+  load->result.set(index);
   if (!index) co_return;
   cache_.insert({object, BlockKey::kIndex}, *index, false);
   for (const auto& [range, reason] : load->prefetches) (void)prefetch(**index, range, reason);

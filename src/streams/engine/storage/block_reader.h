@@ -65,10 +65,9 @@ class BlockReader {
 
  private:
   struct IndexLoad {
-    explicit IndexLoad(const ports::asio::any_io_executor& executor) : done(executor) {}
+    explicit IndexLoad(const ports::asio::any_io_executor& executor) : result(executor) {}
     std::vector<std::pair<stream::StoredRange, LoadReason>> prefetches;
-    std::optional<core::Result<CachedPtr>> result;
-    ports::Signal done;
+    ports::SharedResult<core::Result<CachedPtr>> result;
   };
 
   ports::Task<core::Result<CachedPtr>> index_part(core::ObjectId object);

@@ -24,15 +24,14 @@ ports::Task<stream::BatchTimes> ObjectTimes::of(core::ObjectId id) {
   }
   if (const auto running = reads_.find(id); running != reads_.end()) {
     const std::shared_ptr<HeaderRead> read = running->second;
-    while (!read->result) co_await read->done.wait();
-    co_return *read->result;
+    co_return co_await read->wait();
   }
   const auto read = std::make_shared<HeaderRead>(context_.ports.executor);
   reads_.emplace(id, read);
-  read->result = co_await read_header(id, *object);
+  const BatchTimes times = co_await read_header(id, *object);
   reads_.erase(id);
-  read->done.notify_all();
-  co_return *read->result;
+  read->set(times);
+  co_return times;
 }
 
 ports::Task<stream::BatchTimes> ObjectTimes::read_header(core::ObjectId id,

@@ -2,9 +2,8 @@
 
 #include <map>
 #include <memory>
-#include <optional>
 
-#include "base/ports/signal.h"
+#include "base/ports/shared_result.h"
 #include "streams/engine/local_node.h"
 #include "streams/model/object/builder.h"
 
@@ -21,11 +20,7 @@ class ObjectTimes {
 
  private:
   /// The partitions of one request share the read of a header.
-  struct HeaderRead {
-    explicit HeaderRead(const ports::asio::any_io_executor& executor) : done(executor) {}
-    std::optional<stream::BatchTimes> result;
-    ports::Signal done;
-  };
+  using HeaderRead = ports::SharedResult<stream::BatchTimes>;
 
   ports::Task<stream::BatchTimes> read_header(core::ObjectId id, stream::DataObject object);
 
