@@ -77,6 +77,12 @@ struct EngineContext {
     return ports.archive.make_durable(options.wal_patience);
   }
 
+  /// Deletes a WAL, but only after the archive has the command log entries that the WAL carries.
+  ports::Task<core::Result<void>> remove_wal(core::Life wal) const {
+    CO_TRY_VOID(co_await ports.archive.before_deleting());
+    co_return co_await ports.wals.remove(wal);
+  }
+
   bool is_takeover() const { return of != life; }
   bool owns(const stream::StreamRow& row) const {
     return is_takeover() ? row.owner.node == of.node : row.owner == life;

@@ -73,8 +73,7 @@ ports::Task<core::Result<void>> WalEraser::remove_leftovers() {
     for (const core::Life life : lives) {
       if (!stream::is_leftover_wal(view->nodes, life)) continue;
       CO_TRY_VOID(co_await wals.take_over(life));
-      CO_TRY_VOID(co_await context_.ports.archive.before_deleting());
-      CO_TRY_VOID(co_await wals.remove(life));
+      CO_TRY_VOID(co_await context_.remove_wal(life));
     }
   }
   co_return core::Result<void>{};

@@ -170,8 +170,7 @@ ports::Task<core::Result<void>> Recovery::remove_leftovers() {
       leftovers_.push_back(life);
       continue;
     }
-    auto removed = co_await context_.ports.archive.before_deleting();
-    if (removed) removed = co_await context_.ports.wals.remove(life);
+    const auto removed = co_await context_.remove_wal(life);
     if (!removed) {
       context_.log_line(
           "could not delete the write-ahead log of an earlier epoch; the next start will retry: " +

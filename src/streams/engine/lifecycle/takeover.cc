@@ -92,8 +92,7 @@ ports::Task<core::Result<void>> Takeover::tell_recovered(std::vector<core::Life>
 
 ports::Task<void> Takeover::remove_logs() {
   for (const core::Life life : recovered_) {
-    auto removed = co_await context_->ports.archive.before_deleting();
-    if (removed) removed = co_await context_->ports.wals.remove(life);
+    const auto removed = co_await context_->remove_wal(life);
     if (removed) continue;
     context_->log_line("could not delete a recovered write-ahead log of node " +
                        std::to_string(raw(life.node)) + ": " + removed.error().context);

@@ -73,8 +73,7 @@ ports::Task<void> WalTrimmer::remove_log(core::Life life) {
   const auto told = co_await context_.ports.proposer.propose(command);
   const bool is_known = told && told->holds();
   core::Result<void> removed;
-  if (is_known) removed = co_await context_.ports.archive.before_deleting();
-  if (is_known && removed) removed = co_await context_.ports.wals.remove(life);
+  if (is_known) removed = co_await context_.remove_wal(life);
   if (!removed) note_trim_failure(removed.error());
   if (!is_known || !removed) earlier_.push_back(life);
   removals_ -= 1;
