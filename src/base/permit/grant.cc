@@ -86,7 +86,9 @@ std::vector<std::string> prefixes_of(const std::vector<Grant>& grants, Right rig
 
 std::string text_of(const Need& need) {
   const Word& word = word_of(need.right);
-  return std::string(word.text) + (word.has_names ? " '" + need.name + "'" : "");
+  std::string text(need.right == Right::see ? "any grant on" : word.text);
+  if (word.has_names) text += " '" + need.name + "'";
+  return need.is_prefix ? text + " as a prefix" : text;
 }
 
 }  // namespace permit

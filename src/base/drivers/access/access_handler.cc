@@ -135,12 +135,9 @@ std::optional<core::HttpResponse> AccessHandler::authorize(const permit::Token& 
   const Need* missing = first_missing(&token, needs);
   if (missing == nullptr) return std::nullopt;
   book_.refusals().lacking.fetch_add(1, std::memory_order_relaxed);
-  const std::string required = missing->right == permit::Right::see
-                                   ? fmt::format("any grant on '{}'", missing->name)
-                                   : permit::text_of(*missing);
-  return refusal(403, fmt::format("the access token '{}' grants {}, but this request requires {}{}",
-                                  token.name, permit::text_of(token.grants), required,
-                                  missing->is_prefix ? " as a prefix" : ""));
+  return refusal(403,
+                 fmt::format("the access token '{}' grants {}, but this request requires {}",
+                             token.name, permit::text_of(token.grants), permit::text_of(*missing)));
 }
 
 ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(

@@ -83,7 +83,7 @@ core::Result<adapters::FrameClient*> KafkaClient::connection(const HostPort& to)
     }
     options.greeting = is_jwt ? kafka::bearer_greeting(servers_.token)
                               : kafka::greeting_of(claim->name, claim->secret);
-    options.hears = is_jwt ? kafka::read_bearer_response : kafka::hear_greeting;
+    options.hears = [is_jwt](std::string_view body) { return kafka::hear_greeting(body, is_jwt); };
   }
   slot = std::make_unique<adapters::FrameClient>(executor_, to.host, to.port, std::move(options));
   return slot.get();

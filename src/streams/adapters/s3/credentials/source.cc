@@ -1,13 +1,14 @@
 #include "streams/adapters/s3/credentials/source.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 
 #include <optional>
 
 #include "base/adapters/curl/curl_client.h"
+#include "base/adapters/http/loopback.h"
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
+#include "base/core/url.h"
 #include "streams/adapters/s3/place.h"
 
 namespace adapters::s3 {
@@ -38,10 +39,7 @@ core::Result<CurlOrigin> check_url(const std::string& url, std::string_view sett
 }
 
 bool is_local_credential_host(const std::string& host) {
-  in_addr address{};
-  const bool is_loopback =
-      ::inet_pton(AF_INET, host.c_str(), &address) == 1 && host.starts_with("127.");
-  return is_loopback || host == "localhost" || host == "[::1]" || host == kEcsHost ||
+  return is_loopback_host(core::split_address(host).host) || host == kEcsHost ||
          host == "169.254.170.23" || host == "[fd00:ec2::23]";
 }
 

@@ -39,16 +39,16 @@ std::vector<std::string> bearer_greeting(std::string_view token) {
   return sasl_requests("OAUTHBEARER", "n,,\1auth=Bearer " + std::string(token) + "\1\1");
 }
 
-core::Result<void> hear_greeting(std::string_view answer) {
+core::Result<void> hear_greeting(std::string_view answer, bool is_bearer) {
   Reader in(answer, false);
   (void)in.i32("correlation id");
   const auto error = static_cast<ErrorCode>(in.i16("error code"));
   TRY_VOID(in.finish());
   if (error == ErrorCode::none) return {};
   if (error == kAuthenticationFailed) {
-    return core::fail(
-        core::Errc::conflict,
-        "authentication failed: the access token is unknown or revoked, or has expired");
+    std::string reason = "the access token is unknown or revoked, or has expired";
+    if (is_bearer) reason = in.nullable_string("error message").value_or("no reason was given");
+    return core::fail(core::Errc::conflict, "authentication failed: " + reason);
   }
   if (error == kIllegalSaslState) {
     return core::fail(core::Errc::conflict,
@@ -56,16 +56,6 @@ core::Result<void> hear_greeting(std::string_view answer) {
                       "--token-file and CLOUDULER_TOKEN_FILE");
   }
   return tl::unexpected<core::Error>(refusal(error));
-}
-
-core::Result<void> read_bearer_response(std::string_view response) {
-  Reader in(response, false);
-  (void)in.i32("correlation id");
-  if (static_cast<ErrorCode>(in.i16("error code")) != kAuthenticationFailed) {
-    return hear_greeting(response);
-  }
-  const std::string reason(in.nullable_string("error message").value_or("no reason was given"));
-  return core::fail(core::Errc::conflict, "authentication failed: " + reason);
 }
 
 }  // namespace kafka

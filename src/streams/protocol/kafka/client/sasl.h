@@ -15,10 +15,8 @@ std::vector<std::string> greeting_of(std::string_view user, std::string_view pas
 /// The same two requests for SASL/OAUTHBEARER.
 std::vector<std::string> bearer_greeting(std::string_view token);
 
-/// The answer to either. conflict: the server says no.
-core::Result<void> hear_greeting(std::string_view answer);
-
-/// The same after bearer_greeting(). A refusal has the server's reason.
-core::Result<void> read_bearer_response(std::string_view response);
+/// Reads the response to one of those requests. conflict: the server refused the client. Set
+/// `is_bearer` after bearer_greeting(), so that the error has the server's reason.
+core::Result<void> hear_greeting(std::string_view answer, bool is_bearer);
 
 }  // namespace kafka
