@@ -105,17 +105,11 @@ unsigned respond(ports::HttpExchange& exchange, core::HttpResponse response) {
   return status;
 }
 
-unsigned refuse_overloaded(ports::HttpExchange& exchange) {
-  return respond(exchange,
-                 durable::answer_unavailable("this node is overloaded: too many responses are "
-                                             "waiting for slow clients to read them"));
-}
-
 }  // namespace
 
 ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchange, std::string name,
                                durable::ReadQuery query) {
-  if (thread.is_full()) co_return refuse_overloaded(exchange);
+  if (thread.is_full()) co_return respond(exchange, durable::answer_overloaded());
   const ServeOptions& options = thread.options;
   const std::size_t at_once = thread.read_size(query.accepts);
   const std::size_t most = options.max_answer > 0 ? options.max_answer : at_once;
@@ -134,7 +128,7 @@ ports::Task<unsigned> catch_up(ServeThread& thread, ports::HttpExchange& exchang
     co_return respond(exchange, durable::answer_unreadable(*reply));
   }
   // Reads that waited for the store together have all passed the first check.
-  if (thread.is_full()) co_return refuse_overloaded(exchange);
+  if (thread.is_full()) co_return respond(exchange, durable::answer_overloaded());
   // The response ends before abandoned records, so that the next request gets their error.
   const core::Offset until =
       std::min(reply->lost_from.value_or(reply->facts.tail), reply->facts.tail);

@@ -174,8 +174,7 @@ ports::Task<void> stay_open(ServeThread& thread, ports::HttpExchange& exchange, 
 ports::Task<unsigned> begin(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
                             durable::ReadQuery query) {
   if (thread.is_full()) {
-    exchange.respond(durable::answer_unavailable(
-        "this node is overloaded: too many responses are waiting for slow clients to read them"));
+    exchange.respond(durable::answer_overloaded());
     co_return 503;
   }
   stream::ReadRequest request;

@@ -51,9 +51,7 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
   request.from = query.from;
   request.offset = query.offset;
   for (;;) {
-    if (thread.is_full())
-      co_return durable::answer_unavailable(
-          "this node is overloaded: too many responses are waiting for slow clients to read them");
+    if (thread.is_full()) co_return durable::answer_overloaded();
     request.at_ms = thread.clock.wall_now();
     request.max_bytes = thread.allowance(thread.read_size(query.accepts));
     const auto reply = co_await thread.read(request);

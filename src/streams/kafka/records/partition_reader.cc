@@ -109,6 +109,10 @@ void fence_if_stale(const stream::View& view, const std::string& topic, std::int
   fetched = std::move(fenced);
 }
 
+ErrorCode fetch_error_of(const core::Error& error) {
+  return error.code == core::Errc::corrupt ? ErrorCode::corrupt_message : kafka_error(error);
+}
+
 ErrorCode error_of_status(stream::ReadStatus status) {
   switch (status) {
     case stream::ReadStatus::ok: break;
@@ -188,10 +192,9 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
   stream::ReadRequest request =
       read_request_of(partition.row->name, wanted.offset, room, engine_.timers().wall_now());
   const auto fail = [&](const core::Error& error) {
-    const bool is_damage = error.code == core::Errc::corrupt;
-    told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(error);
+    told.error = fetch_error_of(error);
     told.leader = other_leader(*engine_.view(), engine_.life().node, topic, wanted.index);
-    if (is_damage) note_damage(partition.row->name, wanted.offset, error);
+    if (error.code == core::Errc::corrupt) note_damage(partition.row->name, wanted.offset, error);
     return told;
   };
   core::Offset decided = 0;
@@ -211,8 +214,9 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
   told.log_start = static_cast<std::int64_t>(read->facts.start);
   told.error = error_of_status(read->status);
   if (read->status == stream::ReadStatus::lost) {
-    fail({core::Errc::corrupt,
-          "the records were abandoned; continue at offset " + std::to_string(read->next)});
+    note_damage(partition.row->name, wanted.offset,
+                {core::Errc::corrupt,
+                 "the records were abandoned; continue at offset " + std::to_string(read->next)});
   }
   if (wanted.offset < 0) told.error = ErrorCode::offset_out_of_range;
   if (told.error != ErrorCode::none) co_return told;
@@ -248,8 +252,7 @@ ports::Task<void> PartitionReader::tell_aborted(OutcomeReader::Run run, Fetched&
   const auto aborted = co_await outcomes_.aborted_in(std::move(run));
   if (!aborted) {
     told.records.clear();
-    const bool is_damage = aborted.error().code == core::Errc::corrupt;
-    told.error = is_damage ? ErrorCode::corrupt_message : kafka_error(aborted.error());
+    told.error = fetch_error_of(aborted.error());
     co_return;
   }
   told.aborted.emplace();
