@@ -61,7 +61,7 @@ class AdminClient {
 };
 
 /// Readers for the fields of a response. A field that is missing or has another type reads as 0,
-/// empty or false.
+/// empty or false. A negative number also reads as 0.
 namespace json_field {
 
 std::uint64_t number(const ApiJson& object, const char* name);
