@@ -41,6 +41,11 @@ NOTICED_BY = {
     "drivers": ("streams_sim_test", "AdmissionTest.*:LeftoverWalTest.*:WalLookTest.*:CheckWalsTest.*:ForkedLogTest.*:Proposer*", 1),
     "quorum": ("containers_model_test", "FenceTest.*:ProbeTrackerTest.*", 1),
     "placement": ("containers_model_test", "ScheduleTest.*:HomesTest.*", 1),
+    "storage": ("containers_sim_test", "OwnStorageTest.*", 1),
+    "storage_model": ("containers_model_test", "CephChangesTest.*", 1),
+    "blocks": ("streams_sim_test", "BlockLoadingTest.ACorruptBlock*:BlockLoadingTest.ASmallObject*", 1),
+    "jwt": ("base_model_test", "JwtTest.*", 1),
+    "jwt_verifier": ("base_sim_test", "JwtVerifierTest.*", 1),
     "log": ("base_model_test", "SealedTest.*:EntryTest.*", 1),
 }
 PARTS = ("src", "sim", "tests", "bench", "fuzz", "cmake", "tools", "CMakeLists.txt",

@@ -6,7 +6,7 @@ import pytest
 from conftest import ROOT
 
 PAGES = ROOT / "docs/internals"
-RULE_COUNTS = {"S": 40, "P": 49, "C": 20, "Q": 65}
+RULE_COUNTS = {"S": 40, "P": 51, "C": 20, "Q": 67}
 TEST_NAME = r"`([\w.]+_test\.\w+::[\w.]+)`"
 TESTS_CELL = rf"(?:{TEST_NAME}(?:, {TEST_NAME})*(?:; |$))?(?:mutants `\w+`(?:, `\w+`)*)?"
 
@@ -83,7 +83,7 @@ def test_every_hazard_and_job_of_the_stream_service_has_a_test():
 def test_the_stream_rules_name_existing_mutants():
     named = named_mutants(rule_rows("SP"))
     assert len(named & mutants_in("streams/mutants/cluster")) > 3
-    assert named - mutants_in("streams/mutants/*") == set()
+    assert named - mutants_in("streams/mutants/*", "base/mutants/*") == set()
 
 
 def test_the_container_rules_name_every_mutant_of_the_container_nodes_and_only_existing_ones():

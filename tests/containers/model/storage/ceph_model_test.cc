@@ -5,6 +5,7 @@
 #include "containers/model/state/format.h"
 #include "containers/model/storage/ceph_changes.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/ceph_steps.h"
 #include "containers/model/storage/host_checks.h"
 #include "tests/base/support/golden.h"
 #include "tests/containers/model/state/stored_files.h"
@@ -156,6 +157,19 @@ TEST(CephChangesTest, DisksThatAreAlreadyLeavingDoNotCountAsCopies) {
   EXPECT_EQ(row.members.at("a").phase, CephPhase::removing);
   EXPECT_THAT(plan_storage_remove(row, cluster.report, "b", "").error().context,
               HasSubstr("fewer than two current copies"));
+}
+
+TEST(CephChangesTest, AConfirmedRemovalWaitsIfAnotherDiskFails) {
+  Cluster cluster;
+  State state;
+  state.ceph = cluster.row;
+  state.ceph.members.at("c").phase = CephPhase::removing;
+  state.ceph.members.at("c").disks.at(0).phase = CephPhase::removing;
+  EXPECT_THAT(pending_ceph_work(state, &cluster.report),
+              ElementsAre("waiting to remove /sdb of node c"));
+  cluster.report.osds[1].is_up = false;
+  EXPECT_THAT(pending_ceph_work(state, &cluster.report),
+              ElementsAre(HasSubstr("fewer than two current copies")));
 }
 
 TEST(CephChangesTest, InitNeedsThreeNodesWithOneVersionOfCeph) {
