@@ -1,9 +1,10 @@
 """`clouduler verify --kafka` with its own load: through a failover, against a real Kafka, and against a node that did lose records."""
 import json
+import re
 import shutil
 import signal
 import subprocess
-import time
+import threading
 
 import pytest
 import requests
@@ -14,6 +15,10 @@ from disk_full_test import TYPE, append_until_refused
 from faults import fill, small_disk
 from java_program import start_broker, start_java  # noqa: F401
 from kafka_test import new_kafka_node  # noqa: F401
+from link import Link
+
+# A Produce v9 response: length, correlation ID, no tags, one topic, one partition, and the error code 56.
+PRODUCE_STORAGE_ERROR = re.compile(rb".{8}\x00\x02[^\x00]+\x02.{4}\x00\x38", re.DOTALL)
 
 
 def kafka_cluster(cluster):  # noqa: F811
@@ -80,17 +85,26 @@ def test_a_node_that_is_put_back_to_an_old_copy_is_found_out(new_kafka_node, tmp
     assert report["lost"] > 0 and report["stale"] > 0, report
 
 
-def test_a_produce_is_retried_after_a_storage_error(new_kafka_node, tmp_path):  # noqa: F811
+def test_a_produce_is_retried_after_a_storage_error(new_kafka_node, tmp_path, request):  # noqa: F811
     """Kafka defines KAFKA_STORAGE_ERROR as retriable. A node returns it while its disk is full."""
+    refused = threading.Event()
+
+    def watch(response):
+        if PRODUCE_STORAGE_ERROR.match(response):
+            refused.set()
+
     with small_disk(tmp_path / "disk", 320, "tmpfs") as disk:
-        node, journal = new_kafka_node(wal=f"chain+file://{disk}/wal").start(), tmp_path / "journal"
+        node, journal = new_kafka_node(wal=f"chain+file://{disk}/wal"), tmp_path / "journal"
+        link = Link(int(node.kafka.rpartition(":")[2]), watch)
+        request.addfinalizer(link.stop)
+        node.start(kafka_advertise=f"127.0.0.1:{link.port}")
         assert requests.put(node.stream("full"), headers=TYPE).status_code == 201
         verify = start_verify(node.kafka, "--duration", 300, "--rate", 50, "--journal", journal)
         try:
             wait_for_commits(verify, journal)
             ballast = fill(disk)
             append_until_refused(node, [])
-            time.sleep(1)  # Each writer sends a batch every 20 ms.
+            assert refused.wait(60), "no produce request received KAFKA_STORAGE_ERROR"
             ballast.unlink()
             wait_for_commits(verify, journal)
         finally:

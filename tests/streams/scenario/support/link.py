@@ -7,9 +7,10 @@ from conftest import free_port
 
 class Link:
     """Forwards 127.0.0.1:port to a target port. While it is cut, nothing passes and nothing is refused, as when a cable is
-    pulled: bytes wait. drop() breaks the connections that are there."""
+    pulled: bytes wait. drop() breaks the connections that are there. on_response is called with each chunk from the target."""
 
-    def __init__(self, target_port):
+    def __init__(self, target_port, on_response=None):
+        self.on_response = on_response
         self.target_port = target_port
         self.port = free_port()
         self.loop = asyncio.new_event_loop()
@@ -38,18 +39,20 @@ class Link:
             await self.pass_on.wait()
             other_reader, other_writer = await asyncio.open_connection("127.0.0.1", self.target_port)
             self.writers.add(other_writer)
-            await asyncio.gather(self._copy(reader, other_writer), self._copy(other_reader, writer))
+            await asyncio.gather(self._copy(reader, other_writer), self._copy(other_reader, writer, self.on_response))
         except OSError:
             pass
         finally:
             writer.close()
 
-    async def _copy(self, reader, writer):
+    async def _copy(self, reader, writer, observe=None):
         try:
             while data := await reader.read(1 << 16):
                 await self.pass_on.wait()
                 writer.write(data)
                 await writer.drain()
+                if observe:
+                    observe(data)
         except OSError:
             pass
         finally:
