@@ -83,6 +83,7 @@ def test_of_two_producers_with_one_name_the_second_one_lives(new_kafka_node):  #
     assert fenced.value.args[0].fatal()
     second.commit_transaction(30)
     assert read(node.kafka, "t") == [b"alive"]
+    del first, second  # The traceback of the exception keeps this frame, and the producers would outlive the test.
 
 
 def test_a_transaction_that_nobody_ends_holds_readers_up_for_its_time_only(new_kafka_node):  # noqa: F811
