@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """The table of releases, and their binaries for the upgrade tests.
 
-    tools/releases.py [VERSION]    prints the path of that release's binary; the default is the previous release
+    tools/releases.py [VERSION...]    prints the path of each release's binary; the default is those of the mixed clusters
 
-The binary of release 0.3.0 comes from the first of these sources:
+The binary of release 0.4.0 comes from the first of these sources:
 
-1. the file that CLOUDULER_RELEASE_0_3_0 names;
+1. the file that CLOUDULER_RELEASE_0_4_0 names;
 2. the cache in ~/.cache/clouduler/releases;
 3. clouduler-COMMIT.xz in the folder that CLOUDULER_RELEASE_ARCHIVES names;
 4. a build of the release's commit from git history.
@@ -41,9 +41,12 @@ RELEASES = (
     Release("0.1.0", "61fb52e", (1, 1), None, reports_commit=False),
     Release("0.2.0", "a12c56b", (2, 7), (1, 4), reports_commit=False),
     Release("0.3.0", "004ce64", (2, 10), (1, 7)),
-    Release("0.4.0", "", (2, 11), (1, 10)),
+    Release("0.4.0", "1c831a4", (2, 11), (1, 10)),
+    Release("0.5.0", "", (2, 11), (1, 10)),
 )
 PREVIOUS, CURRENT = RELEASES[-2:]
+# The releases that the tests run in one cluster with this build.
+MIXED = RELEASES[2:-1]
 
 
 class ReleaseError(Exception):
@@ -142,6 +145,7 @@ def binary_of(release: Release, repository: Path = ROOT) -> Path:
 
 if __name__ == "__main__":
     try:
-        print(binary_of(find_release(sys.argv[1]) if sys.argv[1:] else PREVIOUS))
+        for wanted in [find_release(version) for version in sys.argv[1:]] or MIXED:
+            print(binary_of(wanted))
     except ReleaseError as failure:
         sys.exit(f"releases: {failure}")

@@ -1,12 +1,14 @@
-"""This build opens and runs the data that releases wrote on a host with Docker (golden_host.py)."""
-import json
+"""This build opens and runs the data that releases wrote on a host with Docker (golden_host.py, golden_storage.py)."""
+import os
 import subprocess
 
 import pytest
 
 from conftest import BINARY, wait_for
 from docker_host import docker_network  # noqa: F401
-from golden_host import FILES, LOGIN, REGISTRY, REPOSITORY, archive_of, deploy_shop, golden_node, stored_values
+from golden_host import (FILES, LOGIN, REGISTRY, REPOSITORY, archive_of, check_values, create_docker_volumes, deploy_shop, golden_node,
+                         has_volume_backups, run_in, stored_values)
+from golden_storage import ADDRESSES, QUOTA_BYTES, STORAGE_RELEASES, released_storage_node, storage_values
 from released_binaries import releases
 
 
@@ -25,19 +27,19 @@ def check_shop(node, mode):
 @pytest.fixture(params=releases.RELEASES[2:-1], ids=lambda release: release.version)
 def released(request, docker_network):
     node = golden_node(docker_network, BINARY)
-    request.node.nodes = [node]
+    request.node.nodes, node.release = [node], request.param
     subprocess.run(["tar", "-xzf", archive_of(request.param), "-C", node.dir], check=True)
+    if has_volume_backups(node.release):
+        create_docker_volumes(node)
     return node
 
 
 def test_the_data_directory_opens_with_all_values_and_its_stacks_run(released):
     assert list(released.dir.glob("data/raft/*/snapshot-*"))
-    expected = json.loads((released.dir / "files/values.json").read_text())
     released.host.terminate_docker()  # No container may start before the comparison.
     released.start()
     wait_for("the command log to be applied", lambda: released.ready().get("quorum") and released.node("a")["epoch"] > 1)
-    found = stored_values(released)
-    assert {path: (value, found.get(path)) for path, value in expected.items() if (path, value) not in found.items()} == {}
+    expected = check_values(released, stored_values(released, released.release))
 
     released.host.start_docker()
     check_shop(released, "third")
@@ -55,3 +57,33 @@ def test_the_git_backup_restores_into_a_new_cluster(released):
     released.put(f"/v1/registries/{REGISTRY}", LOGIN)  # A backup has no logins.
     released.run("restore", REPOSITORY, "--recovery-key-file", f"{FILES}/recovery-key", "--yes", "--api", released.url)
     check_shop(released, "third")
+
+
+@pytest.mark.parametrize("released", [one for one in releases.RELEASES[2:-1] if has_volume_backups(one)], indirect=True,
+                         ids=lambda release: release.version)
+def test_the_volume_backups_restore_a_lost_and_a_changed_volume(released):
+    def cli(*words):
+        return released.run(*words, "--api", released.url)
+
+    released.start().wait_ready()
+    cli("volume", "restore", "notes_local", "--yes")
+    cli("stack", "start", "notes")
+    script = "cat /local/note /moved/note; stat -c %u:%g:%a /local/note; uniq -c /pages/index"
+    assert run_in(released, "notes.app.1", script).split() == ["saved", "changed", "12:34:640", "1000", "uploaded"]
+    cli("volume", "restore", "notes_moved", "--yes")
+    assert (released.dir / "files/drive/notes/moved/note").read_text() == "saved\n"
+
+
+@pytest.mark.parametrize("release", STORAGE_RELEASES, ids=lambda release: release.version)
+def test_the_own_storage_is_mounted_again_and_not_set_up_again(release, docker_network, request):
+    node = released_storage_node(docker_network, release)
+    request.node.nodes = [node]
+    assert list(node.dir.glob("data/raft/*/snapshot-*"))
+    node.start().wait_ready()
+    wait_for("the service to run", lambda: (node.instance("shop.db.1")["container"] or "")[:12] in node.containers())
+    assert run_in(node, "shop.db.1", "cat /data/note") == "saved\n"
+    limited = f"/proc/{node.host.first_pid}/root/mnt/clouduler/ceph/shop/limited"
+    wait_for("the quota to be set", lambda: int(os.getxattr(limited, "ceph.quota.max_bytes")) == QUOTA_BYTES)
+    check_values(node, storage_values(node))
+    assert f"blocklist {ADDRESSES['a']}:0/" in (node.dir / "files/ceph/blocklist").read_text()  # The release's own mount.
+    assert "storage step done" not in node.output()

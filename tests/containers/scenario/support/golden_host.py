@@ -17,6 +17,7 @@ from container_golden import UPDATES, content
 from docker_host import Network
 from network_lab import HEALTHCHECK, web
 from released_binaries import releases
+from volume_stacks import idle_service
 
 REGISTRY, LOGIN = "127.0.0.1:5000", {"username": "user", "password": "sesame"}
 # These paths are stored in the data. Every test host has its own /run.
@@ -24,6 +25,7 @@ FILES = "/run/golden"
 REPOSITORY = f"{FILES}/backup.git"
 ROUTES = """cluster settings access tokens registries backup configs configs/motd configs/counter secrets networks services stacks
     stacks/shop stacks/shop/history stacks/jobs stacks/jobs/history events?limit=1000""".split()  # noqa: SIM905
+VOLUME_ROUTES = ["volumes", "volume-jobs", "volume-backups", "volume-backups/snapshots", "stacks/notes"]
 # These fields describe the running process or its Docker, not the stored data.
 VOLATILE = {"newest_format", "applied_index", "state", "why", "healthy", "up", "stable", "seen_at", "restarts"}
 
@@ -70,27 +72,76 @@ def archive_of(release):
     return ROOT / f"tests/golden/containers/container_node_{release.commit}.tar.gz"
 
 
-def leaves(value, path=""):
+def leaves(value, path="", ignored=VOLATILE):
     """Yields (path, value) for each scalar and each empty collection."""
     if value and isinstance(value, dict | list):
         for key, item in value.items() if isinstance(value, dict) else enumerate(value):
-            if key not in VOLATILE:
-                yield from leaves(item, f"{path}/{key}")
+            if key not in ignored:
+                yield from leaves(item, f"{path}/{key}", ignored)
     else:
         yield path, value
 
 
-def stored_values(node):
-    responses = {route: node.get(f"/v1/{route}") for route in ROUTES}
+def has_volume_backups(release):
+    return release.container_levels[1] >= 10
+
+
+def stored_values(node, release):
+    responses = {route: node.get(f"/v1/{route}") for route in ROUTES + (VOLUME_ROUTES if has_volume_backups(release) else [])}
+    if has_volume_backups(release):
+        del responses["volumes"]["warnings"]  # The test reads the volumes while Docker is stopped.
     del responses["stacks/shop"]["volumes"]  # A node reports these from its Docker, which the archive does not contain.
     return dict(leaves(responses))
 
 
-def write_history(node):
+def check_values(node, found):
+    """`found` has every value that the release reported. Returns those values."""
+    expected = json.loads((node.dir / "files/values.json").read_text())
+    changed = {path: (value, found.get(path)) for path, value in expected.items() if (path, value) not in found.items()}
+    assert not changed, changed
+    return expected
+
+
+def force_snapshot(node):
+    """Earlier changes end up in a snapshot, and later ones in the command log."""
+    for number in range(UPDATES):
+        (node.put if number else node.post)("/v1/configs/counter", content(str(number)))
+
+
+def run_in(node, instance, script):
+    return node.run("instance", "exec", "--api", node.url, instance, "--", "sh", "-c", script)
+
+
+def write_volumes(node):
+    """Leaves the stopped stack `notes` with an upload and two backed-up volumes. Only notes_moved is on the archived drive."""
+    def cli(*words):
+        return node.run(*words, "--api", node.url)
+
+    project = node.dir / "notes"
+    (project / "pages").mkdir(parents=True)
+    (project / "pages/index").write_text("uploaded\n" * 1000)
+    (project / "password").write_text("sesame")
+    (project / "compose.yaml").write_text(json.dumps({
+        "services": {"app": idle_service("local:/local", "moved:/moved", "./pages:/pages:ro")}, "volumes": {"local": {}, "moved": {}}}))
+    cli("stack", "deploy", "notes", "-c", project / "compose.yaml")
+    run_in(node, "notes.app.1", "echo saved | tee /local/note /moved/note; chown 12:34 /local/note; chmod 640 /local/note")
+    cli("stack", "stop", "notes")
+    cli("volume", "move", "notes_moved", "--to", "drive:shared")
+    # With an interval, a backup would become due as the data ages.
+    node.put("/v1/settings/volume_backups", {"interval": "off", "at": "04:30", "keep_last": "5", "freeze_timeout": "10s"})
+    cli("volume", "backup-setup", f"{FILES}/restic", "--password-file", project / "password", "--create")
+    cli("volume", "backup-method", "notes_local", "stop")
+    node.run("volume", "backup-method", "--api", node.url, "notes_moved", "command", "--", "echo", "flush")
+    cli("volume", "backup", "notes_local")
+
+
+def write_history(node, release):
     def cli(*words):
         return node.run(*words, "--api", node.url)
 
     node.put("/v1/settings/failover", {"stop_grace": "1s"})
+    if has_volume_backups(release):
+        write_volumes(node)
     node.put("/v1/settings/volumes", {"default_drive": "shared"})
     node.put("/v1/settings/network", {"subnet_prefix": 24})
     node.put("/v1/networks/edge", {"internal": True})
@@ -102,8 +153,10 @@ def write_history(node):
     deploy_shop(node, "second")
     cli("node", "rotate-keys")
     wait_for("the key rotation", lambda: not node.get("/v1/cluster").get("key_rotation"))
-    for number in range(UPDATES):  # The changes above end up in a snapshot, and those below in the command log.
-        (node.put if number else node.post)("/v1/configs/counter", content(str(number)))
+    force_snapshot(node)
+    if has_volume_backups(release):
+        cli("volume", "backup", "notes_moved")
+        (node.dir / "files/drive/notes/moved/note").write_text("changed\n")
     cli("service", "scale", "shop.pulled=2")
     cli("stack", "rollback", "shop")
     deploy_shop(node, "third")
@@ -121,17 +174,34 @@ def write_history(node):
     cli("backup", "now")
 
 
+def save_docker_volumes(node):
+    """Saves the names and labels of the volumes, because a service does not start without them. notes_local is to be lost."""
+    volumes = json.loads(node.host.docker("volume", "inspect", *node.host.docker("volume", "ls", "-q").split()))
+    labels = {one["Name"]: one["Labels"] or {} for one in volumes if one["Name"] != "notes_local"}
+    (node.dir / "files/docker-volumes.json").write_text(json.dumps(labels))
+
+
+def create_docker_volumes(node):
+    for name, labels in json.loads((node.dir / "files/docker-volumes.json").read_text()).items():
+        node.host.docker("volume", "create", *(f"--label={key}={value}" for key, value in labels.items()), name)
+
+
+def power_off_and_save(node, archive):
+    node.power_off()
+    with tarfile.open(archive, "w:gz") as tar:
+        for name in ("data", "files"):  # A node recreates its reserve, which is 16 MiB of zeros.
+            tar.add(node.dir / name, name, filter=lambda entry: None if entry.name.endswith("/reserve") else entry)
+
+
 def main(version):
     release = releases.find_release(version)
     with contextlib.closing(Network()) as network:
         node = golden_node(network, releases.binary_of(release))
         node.run("init", "--config", node.config)
-        write_history(node.start().wait_ready())
-        (node.dir / "files/values.json").write_text(json.dumps(stored_values(node), indent=0))
-        node.power_off()
-        with tarfile.open(archive_of(release), "w:gz") as tar:
-            for name in ("data", "files"):  # A node recreates its reserve, which is 16 MiB of zeros.
-                tar.add(node.dir / name, name, filter=lambda entry: None if entry.name.endswith("/reserve") else entry)
+        write_history(node.start().wait_ready(), release)
+        (node.dir / "files/values.json").write_text(json.dumps(stored_values(node, release), indent=0))
+        save_docker_volumes(node)
+        power_off_and_save(node, archive_of(release))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,10 @@ from conftest import PATIENCE_SEC, ROOT
 
 FOLDER = ROOT / "tests/golden/releases"
 COMPARED_HEADERS = ("Stream-Next-Offset", "Stream-Start-Offset", "Stream-Closed", "Stream-TTL", "Stream-Expires-At",
-                    "Producer-Epoch", "Producer-Seq", "Producer-Expected-Seq", "Producer-Received-Seq")
+                    "Producer-Epoch", "Producer-Seq", "Producer-Expected-Seq", "Producer-Received-Seq",
+                    "Stream-Retention-Seconds", "Stream-Retention-Bytes")
+# The contents of removed records in the directories at format level 11 and above.
+ERASED, NOT_YET_ERASED = "removed before the erasure,", "removed after the erasure,"
 PAGE = 4096
 
 

@@ -1,17 +1,19 @@
 """Writes the golden data directories of a release with that release's binary.
 
     PYTHONPATH=tests CLOUDULER_BINARY=/path/to/binary \\
-        .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b|004ce64
+        .venv/bin/python tests/streams/scenario/support/make_golden_directories.py 61fb52e|a12c56b|004ce64|1c831a4
 
 The expected responses are those of the same binary after a restart on a copy of the directory.
 """
 import contextlib
+import http.server
 import json
 import pathlib
 import sqlite3
 import sys
 import tarfile
 import tempfile
+import threading
 import time
 
 import requests
@@ -19,13 +21,14 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from conftest import Node, free_port, wait_for
-from golden_directories import FOLDER, respond, send, unpack
+from golden_directories import ERASED, FOLDER, NOT_YET_ERASED, respond, send, unpack
 from kafka_group_configs_test import SESSION, configure
 from topic_contents import compact_now
 
 TEXT, JSON = {"Content-Type": "text/plain"}, {"Content-Type": "application/json"}
 CLOSE = {"Stream-Closed": "true"}
 CENTURY_SEC = 100 * 365 * 86400
+YEAR_2999_MS = 32_472_144_000_000
 UPLOAD_AT_ONCE = {"upload_bytes": 1, "upload_interval_sec": 0.01}
 KEEP_IN_WAL = {"upload_bytes": "1GiB", "upload_interval_sec": 3600}
 # `%5F_groups` is `__groups`, whose plain path is now the list of Kafka's groups.
@@ -301,6 +304,74 @@ def make_004ce64(work):
         del clients
 
 
+def create_lasting_token(node, name, grant):
+    """Returns a token that expires in 2999. The command line allows a year at most, so a relay changes its request."""
+    class Relay(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            body["fields"]["expires-at-ms"] = str(YEAR_2999_MS)
+            response = requests.post(node.admin_url + self.path, json=body, timeout=30)
+            self.send_response(response.status_code)
+            self.send_header("Content-Length", str(len(response.content)))
+            self.end_headers()
+            self.wfile.write(response.content)
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Relay) as relay:
+        threading.Thread(target=relay.handle_request, daemon=True).start()
+        return node.cli("token", "create", name, "--grant", grant, "--expires-in", "1h",
+                        "--admin-endpoint", f"http://127.0.0.1:{relay.server_port}")
+
+
+def level_11(history):
+    """Adds retention, a finished erasure and expiring tokens. Each time limit has passed already, or lasts for decades."""
+    do, node = history.do, history.node.restart(**UPLOAD_AT_ONCE)
+    (node.dir / "data/token-expired").write_bytes(node.cli("token", "create", "expired", "--grant", "read=orders", "--expires-in", "1s"))
+    (node.dir / "data/token-valid").write_bytes(create_lasting_token(node, "valid", "read=trimmed"))
+    do("PUT", "chat/applied", TEXT, "older than the default")
+    node.cli("admin", "retention", "set", "--prefix", "chat/", "--max-age", "36500d")
+    node.cli("admin", "retention", "set", "--topics", "--max-bytes", "1GiB")
+    node.cli("admin", "retention", "apply", "--prefix", "chat/", "--yes")
+    do("PUT", "chat/inherited", TEXT, "newer than the default")
+    history.probe("PUT", "chat/new", TEXT)
+    history.probe("HEAD", "chat/new")
+    do("PUT", "by-age", TEXT | {"Stream-Retention-Seconds": "1"})
+    do("PUT", "by-size", TEXT | {"Stream-Retention-Bytes": "1000"})
+    for name in ("by-age", "by-size"):
+        second = do("POST", name, TEXT, ERASED)
+        do("POST", name, TEXT, ERASED * 100)
+        if name == "by-size":
+            do("POST", name, TEXT, "newest," * 500)
+        wait_for(f"the retention of {name}", lambda path=f"{name}?offset={second}": send(node, "GET", path)[0] == 410)
+    node.restart(**KEEP_IN_WAL)  # The next records share a data object, which the erasure must rewrite.
+    inherited = do("PUT", "erased", TEXT, "inherited,")
+    do("POST", "erased", TEXT, ERASED)
+    history.fork("spared", "erased", inherited)
+    node.restart()
+    do("DELETE", "erased")
+    node.cli("admin", "erase")
+
+
+def make_1c831a4(work):
+    """As make_004ce64, with two backups and with a deleted record that awaits its erasure."""
+    for name, end in (("stopped", Node.terminate), ("killed", Node.kill9)):
+        servers = f"127.0.0.1:{free_port()}"
+        history = small_history(Node(work / name, no_kafka=None, kafka_listen=servers))
+        levels_8_to_10(history, servers)
+        history.node.cli("admin", "backup", "--to", "data/backup")
+        level_11(history)
+        history.node.cli("admin", "backup", "--to", "data/backup")
+        history.do("PUT", "after-backup/limited", TEXT, "kept," * 1000)  # Keeps the shared data object in use.
+        history.do("PUT", "after-backup/deleted", TEXT, NOT_YET_ERASED)
+        history.node.restart(snapshot_entries=None, sweep_interval_sec=3600)  # The remaining commands stay in the command log.
+        history.do("DELETE", "after-backup/deleted")
+        history.node.cli("admin", "retention", "set", "--stream", "after-backup/limited", "--max-age", "30000d", "--yes")
+        every_feature(history, "after-backup")
+        clients = kafka_history(servers)
+        save(f"1c831a4-{name}", history, {}, end)
+        del clients
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as folder:
-        {"61fb52e": make_61fb52e, "a12c56b": make_a12c56b, "004ce64": make_004ce64}[sys.argv[1]](pathlib.Path(folder))
+        makers = {"61fb52e": make_61fb52e, "a12c56b": make_a12c56b, "004ce64": make_004ce64, "1c831a4": make_1c831a4}
+        makers[sys.argv[1]](pathlib.Path(folder))
