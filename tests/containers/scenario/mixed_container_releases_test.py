@@ -1,4 +1,4 @@
-"""A container cluster runs the previous release and this build together."""
+"""A container cluster runs an earlier release and this build together."""
 import itertools
 import json
 
@@ -9,10 +9,10 @@ from conftest import BINARY, wait_for
 from container_golden import content
 from docker_host import docker_network  # noqa: F401
 from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, Load, NetworkCluster, fetch, web
-from released_binaries import may_build_a_release, previous_binary, releases  # noqa: F401
+from released_binaries import last_release_below, may_build_a_release, old_binary, releases, with_old_releases  # noqa: F401
 
 pytestmark = may_build_a_release
-OLD_LEVEL, NEW_LEVEL = releases.PREVIOUS.container_levels[1], releases.CURRENT.container_levels[1]
+NEW_LEVEL = releases.CURRENT.container_levels[1]
 NO_FAILOVER = SETTINGS | {"node_timeout": "10m", "fence_timeout": "5m"}
 # One instance on each node.
 SHOP = json.dumps({
@@ -23,11 +23,13 @@ SHOP = json.dumps({
 
 
 class MixedCluster(NetworkCluster):
-    """Three nodes that start with the previous release."""
+    """Three nodes that start with an earlier release."""
 
-    def __init__(self, network, shared, previous_binary):
-        super().__init__(network, shared, settings=NO_FAILOVER, binary=previous_binary)
+    def __init__(self, network, shared, old_binary):
+        super().__init__(network, shared, settings=NO_FAILOVER, binary=old_binary)
         self.acknowledged = []
+        # A stack from before level 10 does not get the compose defaults, even after finalizing.
+        self.has_compose_defaults = min(self.levels()) >= 10
 
     def install(self, binary, *nodes):
         for node in nodes:
@@ -56,22 +58,25 @@ class MixedCluster(NetworkCluster):
                 for node in self.nodes.values()]
 
     def check_traffic(self):
-        """Names, the virtual IP and the port lead to every instance from every node. The port stays closed for IPv6."""
+        """The virtual IP and the port lead to every instance from every node. The name and IPv6 follow the stack's defaults."""
+        virtual_ip = self.first.get("/v1/services/shop.web")["networks"][0]["virtual_ip"]
         containers = self.containers("shop")
         hostnames = {one.hostname for one in containers}
         for one in containers:
             host = one.node.host
             wait_for(f"all instances through {host.name}", lambda host=host: {fetch(host.address, 8080) for _ in range(3)} == hostnames)
-            assert set(one.exec("for i in 1 2 3; do wget -qO- http://web; done").split()) == hostnames
-            assert host.run("sh", "-c", "curl -s --max-time 5 'http://[::1]:8080'; echo $?") == "7\n"
+            for target, expected in ((virtual_ip, hostnames), ("web", {one.hostname} if self.has_compose_defaults else hostnames)):
+                assert set(one.exec(f"for i in 1 2 3; do wget -qO- http://{target}; done").split()) == expected
+            over_ipv6 = host.run("sh", "-c", "curl -s --max-time 5 'http://[::1]:8080' || echo status $?").strip()
+            assert over_ipv6 in (hostnames if self.has_compose_defaults else {"status 7"})
 
     def levels(self):
         return {node.get("/v1/cluster")["format_level"] for node in self.nodes.values()}
 
 
 @pytest.fixture
-def mixed(previous_binary, docker_network, tmp_path, request):
-    cluster = MixedCluster(docker_network, tmp_path / "shared", previous_binary)
+def mixed(old_binary, docker_network, tmp_path, request):
+    cluster = MixedCluster(docker_network, tmp_path / "shared", old_binary)
     request.node.nodes = list(cluster.nodes.values())
     return cluster
 
@@ -111,7 +116,9 @@ def check_events(cluster):
         assert events_of(node)[:len(expected)] == expected
 
 
-def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_binary):
+@with_old_releases(in_ci={releases.PREVIOUS, last_release_below(lambda release: release.container_levels[1])})
+def test_upgrade_step_back_and_finalize_restart_no_container(mixed, old_release, old_binary):
+    old_level = old_release.container_levels[1]
     a, b, c = mixed.nodes.values()
     a.post("/v1/secrets/password", content("hunter2"))
     version = mixed.deploy("shop", SHOP)["version"]
@@ -125,14 +132,14 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
         wait_for("the new rules", lambda: "open_ports" in a.host.run("nft", "list", "ruleset"))
         load.wait_steady()
     assert load.failures(begun) == []
-    for client, (entry, target) in itertools.product((previous_binary, BINARY), ((a, b), (b, a))):
+    for client, (entry, target) in itertools.product((old_binary, BINARY), ((a, b), (b, a))):
         check_operations(mixed, client, entry, target)
     for one, other in itertools.permutations(mixed.containers("shop"), 2):
         assert one.get(other.addresses["shop_default"], 30) == other.hostname
     mixed.check_traffic()
     assert "dnsmasq --conf-file=/dev/null --pid-file=/run/clouduler" not in a.host.run("ps", "-eo", "args")
     assert [mixed.deploy("shop", SHOP, at=node)["version"] for node in (a, b)] == [version] * 2
-    if NEW_LEVEL > OLD_LEVEL:
+    if old_level < NEW_LEVEL:
         a.post("/v1/cluster/finalize-upgrade", {}, status=409)
     b.post("/v1/cluster/finalize-upgrade", {})  # An old node knows no higher level.
     check_events(mixed)
@@ -141,9 +148,9 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
     assert mixed.processes() == processes
     mixed.up("late", {"web": web(on="a", environment={"MODE": "late"})})  # The old release must adopt this build's container.
     processes = mixed.processes()
-    mixed.install(previous_binary, a, b, c)
+    mixed.install(old_binary, a, b, c)
     mixed.wait_at_rest()
-    assert (mixed.levels(), mixed.processes()) == ({OLD_LEVEL}, processes)
+    assert (mixed.levels(), mixed.processes()) == ({old_level}, processes)
     mixed.check_traffic()
 
     mixed.install(BINARY, a, b, c)
@@ -154,13 +161,14 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, previous_bin
     check_operations(mixed, BINARY, a, b)
     mixed.check_traffic()
     assert mixed.processes() == processes
-    if NEW_LEVEL > OLD_LEVEL:
+    if old_level < NEW_LEVEL:
         assert c.terminate() == 0
-        c.binary = previous_binary
+        c.binary = old_binary
         assert c.start().daemon.wait(90) != 0
         assert "newer" in c.output()[-2000:]
 
 
+@with_old_releases(in_ci={releases.PREVIOUS})
 def test_each_release_takes_over_a_writer_from_the_other(mixed):
     a, b, c = mixed.nodes.values()
     mixed.install(BINARY, a)

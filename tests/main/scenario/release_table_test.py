@@ -1,6 +1,7 @@
 """The table in tools/releases.py agrees with the program and the manual, and provides the binaries of releases."""
 import concurrent.futures
 import dataclasses
+import itertools
 import lzma
 import re
 import subprocess
@@ -8,7 +9,7 @@ import subprocess
 import pytest
 
 from conftest import BINARY, ROOT
-from released_binaries import may_build_a_release, previous_binary, releases  # noqa: F401
+from released_binaries import may_build_a_release, old_binary, releases, with_old_releases  # noqa: F401
 
 DEV = """#!/bin/sh -e
 echo "$1$CLOUDULER_WERROR" >>"$BUILDS"
@@ -29,8 +30,17 @@ def test_the_program_reports_the_last_row():
 
 
 @may_build_a_release
-def test_the_previous_release_reports_the_levels_of_its_row(previous_binary):
-    assert reported_by(previous_binary)[1:] == (releases.PREVIOUS.stream_levels, releases.PREVIOUS.container_levels)
+@with_old_releases(in_ci=releases.MIXED)
+def test_an_earlier_release_reports_the_levels_of_its_row(old_release, old_binary):
+    assert reported_by(old_binary)[1:] == (old_release.stream_levels, old_release.container_levels)
+
+
+@pytest.mark.parametrize("levels", ["stream_levels", "container_levels"])
+def test_a_release_after_0_4_adds_at_most_one_level_per_service(levels):
+    first = releases.RELEASES.index(releases.find_release("0.4.0"))
+    for earlier, later in itertools.pairwise(releases.RELEASES[first:]):
+        old, new = getattr(earlier, levels)[1], getattr(later, levels)[1]
+        assert new in (old, old + 1), f"the {levels} of {later.version} end at {new}; all its new formats must share level {old + 1}"
 
 
 @pytest.mark.parametrize("release", releases.RELEASES, ids=lambda release: release.version)
