@@ -7,9 +7,10 @@ from cluster import cluster  # noqa: F401
 from conftest import ROOT
 from docker_host import docker_network  # noqa: F401
 from surface_containers import container_entries
-from surface_list import HEADER, check_surface
+from surface_list import HEADER, check_surface, documented_metrics
 from surface_offline import command_entries, compose_entries, other_variables
 from surface_probe import openapi_entries
+from surface_storage import storage_entries
 from surface_streams import stream_entries
 
 
@@ -31,6 +32,18 @@ def test_stream_routes_grants_fields_and_metrics_stay(cluster):
 
 def test_container_routes_grants_fields_and_metrics_stay(docker_network, tmp_path):
     check("containers", container_entries(docker_network, tmp_path))
+
+
+def test_metrics_of_storage_quotas_and_instances_stay(docker_network):
+    check("storage", storage_entries(docker_network))
+
+
+def test_the_lists_have_exactly_the_documented_metrics_types_and_labels():
+    listed = {line for file in (ROOT / "tests/golden/surface").glob("*.txt") for line in file.read_text().splitlines()
+              if line.startswith("metric ")}
+    documented = set(documented_metrics((ROOT / "docs/reference/metrics.md").read_text()))
+    assert sorted(documented - listed) == [], "make a node in support/surface_*.py report these, and run `./dev surface`"
+    assert sorted(listed - documented) == [], "add these to docs/reference/metrics.md"
 
 
 @pytest.mark.parametrize("may_add", [False, True])

@@ -55,6 +55,12 @@ def openapi_entries(document):
                 yield from (f"openapi {route} {kind} {field}" for field in schema_paths(document, body))
 
 
+def metric_entries(text):
+    yield from (f"metric {name} = {kind}" for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", text, re.M))
+    for name, labels in re.findall(r"^(\w+)\{(.*)\}", text, re.M):
+        yield from (f"metric {name} label {label}" for label in re.findall(r'(\w+)="[^"]*"', labels))
+
+
 class Probe:
     """Uses a node's API and command line, and records in `entries` the surface that they show."""
 
@@ -102,10 +108,7 @@ class Probe:
         return self.record(f"clouduler {name} --json", self.run(*name.split(), "--json", *arguments), name in NDJSON_COMMANDS)
 
     def metrics(self):
-        text = self.call("GET", "/metrics").text
-        self.entries |= {f"metric {name} = {kind}" for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", text, re.M)}
-        for name, labels in re.findall(r"^(\w+)\{(.*)\}", text, re.M):
-            self.entries |= {f"metric {name} label {label}" for label in re.findall(r'(\w+)="[^"]*"', labels)}
+        self.entries.update(metric_entries(self.call("GET", "/metrics").text))
 
     def openapi(self, path):
         """Releases before 0.4 serve no document."""

@@ -77,6 +77,7 @@ def stream_entries(cluster):
     probe.run("topic", "create", "prices", "--partitions", 16, "--config", "cleanup.policy=compact")
     use_balance(probe, second)
     probe.run("topic", "create", "clicks")
+    assert first.cli("topic", "create", "clicks", check=False).returncode != 0  # A Kafka error has a series only once it occurs.
     probe.run("produce", "clicks")
     probe.run("group", "reset", "readers", "--topic", "clicks", "--to", "earliest")
     for probe.url, name, note in ((first.url, "one", " (stream listener)"), (first.admin_url, "two", "")):
