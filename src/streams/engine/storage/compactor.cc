@@ -105,6 +105,8 @@ ports::Task<core::Result<bool>> Compactor::merge_once() {
     CO_TRY_VOID(co_await merge(std::move(fragmented)));
   } else if (auto hollow = search.hollow_ones(); !hollow.empty()) {
     CO_TRY_VOID(co_await rewrite_hollow(std::move(hollow)));
+  } else if (std::exchange(may_retry_stuck_, false)) {
+    stuck_.clear();
   } else {
     co_return false;
   }
@@ -290,7 +292,7 @@ ports::Task<core::Result<void>> Compactor::merge(std::vector<stream::StreamRewri
          co_await context_.ports.proposer.propose_until_known(command));
   if (outcome.holds()) {
     writer.done(object);
-    stuck_.clear();
+    may_retry_stuck_ = !stuck_.empty();
     context_.stats.compactions += 1;
   } else {
     co_await writer.abandon(object);

@@ -56,7 +56,10 @@ class Compactor {
 
   EngineContext& context_;
   core::StreamId next_looked_at_{};  // For fragments: the rows go round.
-  std::set<core::ObjectId> stuck_;   // A merge with these led nowhere since the last that did.
+  std::set<core::ObjectId> stuck_;   // The oldest object of each rejected merge.
+  /// A later merge may have made a rejected one worthwhile. The retries wait until there is no
+  /// other work, because retrying after each merge would take quadratic time for a backlog.
+  bool may_retry_stuck_ = false;
   /// Objects that only look hollow, because their index is larger than their records, with the
   /// live bytes that they had then.
   std::map<core::ObjectId, std::uint64_t> without_garbage_;
