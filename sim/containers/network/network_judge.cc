@@ -237,9 +237,7 @@ void NetworkJudge::check_isolation() {
     for (const Ipv4 target : targets) {
       for (const Interface* to : path.send(from, target)) {
         if (to->host != from.host) reached_["packet through a tunnel"] += 1;
-        const bool crosses = to->endpoint.network != from.endpoint.network &&
-                             to->endpoint.generation == from.endpoint.generation;
-        if (!crosses) continue;
+        if (to->endpoint.network == from.endpoint.network) continue;
         note(fmt::format("a packet from {} to {} arrives at {}", text_of(from), ipv4_text(target),
                          text_of(*to)));
       }

@@ -98,6 +98,9 @@ void ContainerNode::wire() {
   const auto tell = [this](const std::string& line) { log_line(line); };
   reconciler_.log_line = tell;
   network_.log_line = tell;
+  network_.containers = [this] {
+    return reconciler_.has_listed() ? &reconciler_.found() : nullptr;
+  };
   floating_ip_.log_line = tell;
   leader_.log_line = tell;
   fences_.on_fenced = [this] { leader_.wake(); };

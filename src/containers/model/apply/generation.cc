@@ -43,6 +43,8 @@ State begin_generation(State state, const Emergency& emergency) {
     // Nobody gets or loses work before it has started in this generation and told what it has.
     node.facts.has_engine = false;
     node.facts.drives.clear();
+    // Until then it gets no tunnel either, because its routes can be those of discarded entries.
+    if (!is_survivor) node.facts.network.public_key.clear();
   }
   NodeRow& survivor = state.nodes.at(emergency.survivor);
   survivor.is_reachable = true;

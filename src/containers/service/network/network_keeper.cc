@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "containers/model/reconcile/withheld_runs.h"
 #include "containers/model/state/features.h"
 
 namespace drivers {
@@ -95,8 +96,12 @@ Task<void> NetworkKeeper::inspect(StatePtr view) {
 }
 
 Task<void> NetworkKeeper::apply(StatePtr view) {
-  if (!plan_ || planned_ != view->applied) {
-    auto plan = std::make_shared<const container::NetworkPlan>(plan_network(*view, self_));
+  std::set<container::Run> withheld = find_withheld_runs(*view, self_, containers());
+  if (!plan_ || planned_ != view->applied || withheld != withheld_) {
+    withheld_ = std::move(withheld);
+    auto plan = std::make_shared<const container::NetworkPlan>(
+        withheld_.empty() ? plan_network(*view, self_)
+                          : plan_network(without_addresses_of(*view, withheld_), self_));
     if (!plan_ || *plan != *plan_) plan_ = std::move(plan);
     planned_ = view->applied;
   }
@@ -135,13 +140,18 @@ Task<core::Result<void>> NetworkKeeper::await_configured(core::Index index) cons
   co_return core::Result<void>();
 }
 
-Task<core::Result<void>> NetworkKeeper::attach(container::Addresses addresses) {
+Task<core::Result<void>> NetworkKeeper::attach(container::Run run, container::Addresses addresses) {
   if (addresses.empty()) co_return core::Result<void>();
   const std::uint64_t needed = passes_begun_ + 1;
   wake();
   while (ports_.network != nullptr && passes_done_ < needed) co_await passed_.wait();
   const std::string& reason = facts_.missing.empty() ? facts_.problem : facts_.missing;
   if (!reason.empty()) co_return core::fail(core::Errc::unavailable, reason);
+  if (withheld_.contains(run)) {
+    co_return core::fail(core::Errc::unavailable,
+                         "a container from before the forced quorum recovery may have its address, "
+                         "and is still stopping on this node");
+  }
   for (const auto& [name, address] : addresses) {
     const auto has_it = [address = address](const auto& subnet) {
       return subnet.contains(address);

@@ -5,11 +5,14 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "base/ports/signal.h"
 #include "containers/model/network/tunnel_witness.h"
 #include "containers/model/quorum/evidence.h"
+#include "containers/model/reconcile/found.h"
 #include "containers/model/state/state.h"
 #include "containers/service/node_ports.h"
 
@@ -33,8 +36,8 @@ class NetworkKeeper {
   void see(const container::Quorum& quorum);
 
   /// Applies the current view, and checks that the networks of `addresses` are connected to their
-  /// Docker bridges. Call it before a container with these addresses is created.
-  ports::Task<core::Result<void>> attach(container::Addresses addresses);
+  /// Docker bridges. Call it before the container of the run is created.
+  ports::Task<core::Result<void>> attach(container::Run run, container::Addresses addresses);
 
   /// What the node reports in NodeFacts::network.
   const container::NodeNetwork& facts() const { return facts_; }
@@ -51,6 +54,8 @@ class NetworkKeeper {
   /// Whether facts() is complete enough for the node's first report.
   bool is_ready() const;
 
+  /// This node's containers; null until Docker has listed them.
+  std::function<const std::vector<container::Found>*()> containers;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
@@ -70,6 +75,7 @@ class NetworkKeeper {
   core::Index planned_{};                       // The view that plan_ was made from.
   core::Index configured_{};                    // The newest view that the host was configured for.
   std::shared_ptr<const container::NetworkPlan> plan_;
+  std::set<container::Run> withheld_;  // Their addresses are not in plan_.
   std::vector<container::Subnet> attached_;
   container::Words open_ports_;
   std::uint64_t passes_begun_ = 0;

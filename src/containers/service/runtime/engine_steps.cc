@@ -150,7 +150,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.has_compose_grace = stack.has_compose_defaults && !service->stop_grace_ms;
   CO_TRY(place.labels.networks,
          co_await ensure_networks(ports_.engine, removals_, view, instance, log_));
-  CO_TRY_VOID(co_await network_.attach(row->second.addresses));
+  CO_TRY_VOID(co_await network_.attach(step.run, row->second.addresses));
   for (const auto& [name, address] : row->second.addresses) {
     const container::NetworkRow& network = view->network.networks.at(name);
     place.endpoints[name] = {network.subnet, address, docker_network_name(name, network)};

@@ -66,6 +66,8 @@ class Reconciler {
   const VolumeRegistry& volumes() const { return steps_.volumes(); }
   const container::Fence& fence() const { return fence_; }
   const std::vector<container::Found>& found() const { return found_; }
+  /// Whether Docker has listed the containers at least once.
+  bool has_listed() const { return lists_done_ > 0; }
   ExitLogs& exit_logs() { return exit_logs_; }
   const ExitLogs& exit_logs() const { return exit_logs_; }
   /// Since the last turn ended.

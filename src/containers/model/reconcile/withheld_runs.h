@@ -1,0 +1,25 @@
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "containers/model/reconcile/found.h"
+#include "containers/model/state/state.h"
+
+namespace container {
+
+/// The runs of node `self` whose addresses must stay out of its network plan.
+///
+/// A forced quorum recovery discards the entries that the survivor lacks. A container that such an
+/// entry placed can still have an address that the new generation has assigned to another run.
+/// While the node has such a container, only a running container proves that a run holds its
+/// addresses.
+///
+/// `found` is null until Docker has listed the node's containers.
+std::set<Run> find_withheld_runs(const State& state, core::NodeId self,
+                                 const std::vector<Found>* found);
+
+/// A copy of the state in which these runs have no addresses, for plan_network().
+State without_addresses_of(State state, const std::set<Run>& runs);
+
+}  // namespace container
