@@ -4,6 +4,7 @@
 
 #include "containers/model/state/features.h"
 #include "sim/base/draw.h"
+#include "sim/base/released_levels.h"
 #include "sim/containers/container_run.h"
 
 namespace sim {
@@ -31,11 +32,9 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   if (random.chance(30)) run.lost_messages = random.below(10);
   if (random.chance(30)) run.lost_engine_answers = random.below(5);
   run.has_emergencies = random.chance(40);
-  if (random.chance(30)) {
-    run.format_level = (seed % 2 == 0 ? container::feature::kClusterNetwork.level
-                                      : container::feature::kOperations.level) -
-                       1;
-  }
+  (void)random.chance(30);  // Keeps the histories of the seeds that comments name.
+  run.format_level = starting_level(seed, kReleasedContainerLevels, container::kOldestFormat,
+                                    container::kNewestFormat);
   run.has_network = random.chance(85);
   run.starts_with_network = run.has_network && random.chance(85) &&
                             run.format_level >= container::feature::kClusterNetwork.level;

@@ -87,6 +87,7 @@ ClusterOptions ClusterOptions::draw(std::uint64_t seed) {
   run.patience = draw_time(random, milliseconds(300), milliseconds(1500));
   run.most_restart_pause = draw_time(random, milliseconds(100), seconds(3));
   run.lease.is_given_to_all = random.chance(15);
+  run.node.newest_format = starting_stream_level(seed);
   return run;
 }
 

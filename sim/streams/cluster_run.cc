@@ -40,7 +40,8 @@ ClusterRun::ClusterRun(std::uint64_t seed, const ClusterOptions& options, WalMak
       cluster_(ClusterWorld{world_, log_, store_, lease_, std::move(make_wals),
                             options.is_single_node ? &local_wals_ : nullptr},
                options.nodes, options.node),
-      clients_(world_, cluster_, timers_, history_, options.clients) {
+      clients_(world_, cluster_, timers_, history_, options.clients),
+      upgrade_(world_, seed + 3) {
   history_.now = [this] { return fmt::format("at {} us: ", world_.now().count()); };
   history_.on_note = [this](const std::string& line) {
     lines_.push_back(fmt::format("{} us: {}", world_.now().count(), line));
@@ -115,7 +116,10 @@ std::string ClusterRun::run() {
     node.set_lease_faults(options_.lease);
     node.lost_answers = options_.lost_answers;
     node.start();
+    upgrade_.add(node);
   }
+  upgrade_.on_finalized = [this] { judge_.reached()["upgrade"] += 1; };
+  upgrade_.start_within(options_.length / 2);
   if (options_.lease.is_given_to_all) judge_.reached()["many lease holders"] += 1;
   clients_.start();
   world_.spawn(StreamClients::kHome, run_transfers());
@@ -163,6 +167,7 @@ void ClusterRun::settle() {
     if (!wait([this] { return disasters_->is_calm(); }, kAllUp, "the recovery")) return;
   }
   if (!wait_until_all_up("starting")) return;
+  if (!wait([this] { return upgrade_.is_done(); }, kAllUp, "the upgrade")) return;
   if (!wait([this] { return clients_.are_done(); }, kAllAnswered, "the clients' last requests")) {
     return;
   }

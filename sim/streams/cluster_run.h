@@ -7,6 +7,7 @@
 #include "sim/streams/log_judge.h"
 #include "sim/streams/recovery/disasters.h"
 #include "sim/streams/stream_clients.h"
+#include "sim/streams/upgrade/rolling_upgrade.h"
 #include "sim/streams/wal.h"
 
 namespace sim {
@@ -108,6 +109,7 @@ class ClusterRun {
   std::deque<std::string> lines_;
   Cluster cluster_;
   StreamClients clients_;
+  RollingUpgrade upgrade_;
   std::unique_ptr<Disasters> disasters_;  // Null if the options have none.
   bool is_healing_ = false;
   bool are_transfers_over_ = false;

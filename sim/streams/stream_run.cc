@@ -69,6 +69,7 @@ RunOptions RunOptions::draw(std::uint64_t seed) {
   run.clients.forks = random.chance(30) ? 0 : random.below(40);
   run.clients.may_be_early = 2'000;
   if (random.chance(50)) run.segment_bytes = 500u << random.below(3);
+  run.node.newest_format = starting_stream_level(seed);
   return run;
 }
 
@@ -79,7 +80,8 @@ StreamRun::StreamRun(std::uint64_t seed, const RunOptions& options)
       node_(StreamNodePorts{world_, log_, store_, [this]() -> ports::WalStore& { return wals_; },
                             clock_},
             kNode, options.node),
-      clients_(world_, node_, timers_, history_, options.clients) {
+      clients_(world_, node_, timers_, history_, options.clients),
+      upgrade_(world_, seed + 3) {
   segments_.attach(node_.options().engine, options.segment_bytes);
   history_.now = [this] { return fmt::format("at {} us: ", world_.now().count()); };
   node_.log_line = [this](const std::string& line) { history_.note(line); };
@@ -110,6 +112,9 @@ void StreamRun::begin() {
   node_.lost_answers = options_.lost_answers;
   node_.start();
   clients_.start();
+  upgrade_.add(node_);
+  upgrade_.on_finalized = [this] { history_.reached["upgrade"] += 1; };
+  upgrade_.start_within(options_.length);
   if (options_.has_mishaps) schedule_mishap();
 }
 
@@ -219,6 +224,7 @@ void StreamRun::settle() {
     return node_.is_up();
   };
   if (!wait(up, seconds(30), "starting; " + node_.last_error())) return;
+  if (!wait([&] { return up() && upgrade_.is_done(); }, seconds(30), "the upgrade")) return;
   if (!wait([this] { return clients_.are_done(); }, seconds(60), "the clients' last requests")) {
     return;
   }
@@ -248,7 +254,8 @@ void StreamRun::settle() {
 
 /// Nothing is left to do, and nothing is written any more: compaction too comes to an end.
 bool StreamRun::wait_for_rest() {
-  const core::Time end = world_.now() + seconds(120);
+  const core::Time end =
+      world_.now() + seconds(120) + erasure_time(*node_.proposer()->view(), node_.options().engine);
   std::uint64_t puts = 0;
   core::Time since = world_.now();
   while (world_.now() < end && history_.broken().empty()) {

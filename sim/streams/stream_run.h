@@ -8,6 +8,7 @@
 #include "sim/streams/store.h"
 #include "sim/streams/stream_clients.h"
 #include "sim/streams/stream_node.h"
+#include "sim/streams/upgrade/rolling_upgrade.h"
 #include "sim/streams/wal.h"
 
 namespace sim {
@@ -87,6 +88,7 @@ class StreamRun {
   std::deque<std::string> lines_;
   StreamNode node_;
   StreamClients clients_;
+  RollingUpgrade upgrade_;
   bool is_healing_ = false;
 };
 

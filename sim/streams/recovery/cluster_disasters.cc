@@ -2,6 +2,7 @@
 
 #include "sim/base/draw.h"
 #include "sim/streams/cluster_run.h"
+#include "streams/model/features.h"
 
 namespace sim {
 
@@ -25,6 +26,7 @@ ClusterOptions ClusterOptions::draw_with_disasters(std::uint64_t seed) {
   disasters.max_delay = draw_time(random, milliseconds(10), milliseconds(1'500));
   disasters.provoke_percent = random.below(12);
   disasters.log = run.log;
+  run.node.newest_format = starting_stream_level(seed, stream::feature::kLogArchive.level);
   return run;
 }
 

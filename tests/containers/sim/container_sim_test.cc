@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
-#include <iostream>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "sim/containers/container_run.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 
 namespace sim {
 namespace {
@@ -20,34 +20,19 @@ constexpr std::uint64_t kSeeds = 40;
 // So many seeds come by everything that may happen.
 constexpr std::uint64_t kEnoughToReachAll = 40;
 
-using Reached = std::map<std::string, std::uint64_t>;
-
 void run_seed(std::uint64_t seed, Reached& reached) {
   ContainerRunOptions options = ContainerRunOptions::draw(seed);
   options.prints = setting("SIM_PRINT", 0) > 0;
   ContainerRun run(seed, options);
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
-  ASSERT_EQ(broken, "") << "to repeat: SIM_SEED=" << seed
-                        << " build/release/containers_sim_test --gtest_filter='*AnyContainers*'\n"
-                        << run.log_tail();
+  ASSERT_EQ(broken, "") << run.log_tail();
 }
 
 // C01 to C12, Q01 to Q12, Q21 to Q29, Q40 to Q43: one copy that writes, whatever fails.
 TEST(ContainerSimTest, AnyContainersHaveOneWriterAndRunInTheEnd) {
   Reached reached;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  if (only > 0) return run_seed(only, reached);
-  const std::uint64_t count = setting("SIM_SEEDS", kSeeds);
-  const std::uint64_t first = setting("SIM_FIRST", 1);
-  for (std::uint64_t seed = first; seed < first + count && !HasFatalFailure(); ++seed) {
-    run_seed(seed, reached);
-  }
-  if (HasFatalFailure()) return;
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [what, times] : reached) std::cout << times << " " << what << "\n";
-  }
-  if (count < kEnoughToReachAll) return;
+  if (run_seeds(chosen_seeds(kSeeds), reached, run_seed) < kEnoughToReachAll) return;
   for (const char* what : {"daemon killed",
                            "daemon paused",
                            "engine hangs",

@@ -3,9 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 #include <string>
+
+#include "tests/base/support/seeds.h"
 
 namespace adapters {
 namespace {
@@ -80,8 +81,7 @@ bool has_converged(RaftSim& sim) {
   });
 }
 
-void check_seed(std::uint64_t seed) {
-  SCOPED_TRACE("to repeat: SIM_SEEDS=1 SIM_FIRST=" + std::to_string(seed));
+void check_seed(std::uint64_t seed, sim::Reached& /*reached*/) {
   RaftSim sim(seed, 1 + static_cast<int>(seed % 4), kMembers);
   std::set<int> gone;
   sim.lost_percent = sim.random().below(10);
@@ -107,15 +107,9 @@ void check_seed(std::uint64_t seed) {
   }
 }
 
-std::uint64_t number(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
 TEST(RaftSimTest, NothingAcknowledgedIsLostWhateverFails) {
-  const std::uint64_t first = number("SIM_FIRST", 1);
-  const std::uint64_t seeds = number("SIM_SEEDS", 100);
-  for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) check_seed(seed);
+  sim::Reached reached;
+  sim::run_seeds(sim::chosen_seeds(100), reached, check_seed);
 }
 
 // Rule Q46, figure 8 of the Raft paper: an entry of an older term may be on most disks and still

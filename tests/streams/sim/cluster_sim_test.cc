@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
-#include <iostream>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "sim/streams/cluster_run.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/chains.h"
 
 namespace sim {
@@ -23,8 +23,6 @@ constexpr std::uint64_t kLargeSeeds = 2;
 // So many seeds come by everything that may happen.
 constexpr std::uint64_t kSeedsForCoverage = 100;
 
-using Reached = std::map<std::string, std::uint64_t>;
-
 /// `nodes`: 0 leaves it to the seed.
 void run_seed(std::uint64_t seed, Reached& reached, std::size_t nodes = 0) {
   ClusterOptions options = ClusterOptions::draw(seed);
@@ -33,22 +31,14 @@ void run_seed(std::uint64_t seed, Reached& reached, std::size_t nodes = 0) {
   ClusterRun run(seed, options, make_chains);
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
-  ASSERT_EQ(broken, "") << "to repeat: SIM_SEED=" << seed
-                        << " build/release/streams_sim_test --gtest_filter='*"
-                        << (nodes > 0 ? "LargeCluster" : "AnyCluster") << "*'\n"
-                        << run.log_tail();
+  ASSERT_EQ(broken, "") << run.log_tail();
 }
 
 TEST(ClusterSimTest, AnyClusterKeepsItsPromises) {
   Reached reached;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  if (only > 0) return run_seed(only, reached);
-  const std::uint64_t count = setting("SIM_SEEDS", kClusterSeeds);
-  const std::uint64_t first = setting("SIM_FIRST", 1);
-  for (std::uint64_t seed = first; seed < first + count && !HasFatalFailure(); ++seed) {
-    run_seed(seed, reached);
-  }
-  if (HasFatalFailure() || count < kSeedsForCoverage) return;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) { run_seed(seed, counts); };
+  const std::uint64_t count = run_seeds(chosen_seeds(kClusterSeeds), reached, run_one);
+  if (count < kSeedsForCoverage) return;
   for (const char* what : {"kill",         "pause",
                            "stop",         "log cut",
                            "objects cut",  "WAL cut",
@@ -59,22 +49,17 @@ TEST(ClusterSimTest, AnyClusterKeepsItsPromises) {
                            "takeover",     "recovery of another",
                            "own recovery", "placement",
                            "transfer",     "transfer by takeover",
-                           "redirect",     "many lease holders"}) {
+                           "redirect",     "many lease holders",
+                           "upgrade"}) {
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }
-  if (setting("SIM_PRINT_REACHED", 0) == 0) return;
-  for (const auto& [what, times] : reached) std::cout << times << " " << what << "\n";
 }
 
 /// Dozens of nodes: their beats race for places in the log, and hardly anybody asks an owner first.
 TEST(ClusterSimTest, ALargeClusterKeepsThemToo) {
   Reached reached;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t count = only > 0 ? 1 : setting("SIM_LARGE_SEEDS", kLargeSeeds);
-  for (std::uint64_t seed = first; seed < first + count && !HasFatalFailure(); ++seed) {
-    run_seed(seed, reached, 24 + seed % 13);
-  }
+  run_seeds(first_seeds(setting("SIM_LARGE_SEEDS", kLargeSeeds)), reached,
+            [](std::uint64_t seed, Reached& counts) { run_seed(seed, counts, 24 + seed % 13); });
 }
 
 TEST(ClusterSimTest, EqualSeedsGiveEqualClusters) {

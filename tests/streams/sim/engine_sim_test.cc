@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 
-#include <iostream>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "sim/streams/stream_run.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 
 namespace sim {
 namespace {
@@ -22,47 +22,51 @@ constexpr std::uint64_t kSeeds = 200;
 constexpr std::uint64_t kCrashes = 60;
 #endif
 
-/// A number from the environment, to repeat or lengthen a run.
-using Reached = std::map<std::string, std::uint64_t>;
-
 /// What a hundred runs must have come by.
 const std::vector<std::string> kAll{
     "clock step",     "bit rot in an object",    "bit rot in a log", "told of damage",
-    "producers lost", "a lost producer went on", "segment linked"};
+    "producers lost", "a lost producer went on", "segment linked",   "upgrade"};
 
-void run_seed(std::uint64_t seed, Reached& reached) {
-  RunOptions options = RunOptions::draw(seed);
+void run_with(RunOptions options, std::uint64_t seed, Reached& reached) {
   options.prints = setting("SIM_PRINT", 0) > 0;
   StreamRun run(seed, options);
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
   reached["segment linked"] += run.segments().links_tried();
-  ASSERT_EQ(broken, "") << "to repeat: SIM_SEED=" << seed
-                        << " build/release/streams_sim_test --gtest_filter='*AnyRun*'\n"
-                        << run.log_tail();
+  ASSERT_EQ(broken, "") << run.log_tail();
+}
+
+void run_without_upgrade(std::uint64_t seed) {
+  RunOptions options = RunOptions::draw(seed);
+  options.node.newest_format = cluster::kNewestFormat;
+  Reached reached;
+  run_with(options, seed, reached);
 }
 
 TEST(EngineSimTest, AnyRunKeepsItsPromises) {
   Reached reached;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  if (only > 0) return run_seed(only, reached);
-  const std::uint64_t count = setting("SIM_SEEDS", kSeeds);
-  const std::uint64_t first = setting("SIM_FIRST", 1);
-  for (std::uint64_t seed = first; seed < first + count && !HasFatalFailure(); ++seed) {
-    run_seed(seed, reached);
-  }
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
+    run_with(RunOptions::draw(seed), seed, counts);
+  };
+  const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), reached, run_one);
+  if (count < 100) return;
   for (const std::string& what : kAll) {
-    if (count < 100) break;
     EXPECT_GT(reached[what], 0u) << "no run came by this: " << what;
   }
-  if (setting("SIM_PRINT_REACHED", 0) == 0) return;
-  for (const auto& [what, times] : reached) std::cout << times << " " << what << "\n";
+}
+
+TEST(EngineSimTest, RejectedMergesDoNotDelayABacklogOfTinyObjects) {
+  run_without_upgrade(1102);
+  run_without_upgrade(1406);
+}
+
+TEST(EngineSimTest, ALargeErasureEndsInTheTimeThatItsRateLimitAllows) {
+  run_without_upgrade(2024);
 }
 
 // P16: its first life cannot tell the log what time it is, and its second finds another clock.
 TEST(EngineSimTest, NothingThatExpiresIsMadeBeforeTheLogKnowsTheTime) {
-  Reached reached;
-  run_seed(802, reached);
+  run_without_upgrade(802);
 }
 
 TEST(EngineSimTest, EqualSeedsGiveEqualRuns) {

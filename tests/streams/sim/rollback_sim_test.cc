@@ -9,6 +9,7 @@
 #include "sim/base/draw.h"
 #include "sim/streams/cluster.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/chains.h"
 #include "tests/streams/sim/stream_client.h"
 
@@ -206,18 +207,12 @@ class RollbackRun {
 };
 
 TEST(RollbackSimTest, ALogThatLosesItsLastEntriesCostsNoRecordAndNoOffset) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t count = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
-  std::map<std::string, std::uint64_t> outcomes;
-  for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
-    SCOPED_TRACE(fmt::format("to repeat: SIM_SEED={} --gtest_filter='RollbackSim*'", seed));
-    outcomes[RollbackRun(seed).run()] += 1;
-  }
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [outcome, times] : outcomes) fmt::print("{} {}\n", times, outcome);
-  }
-  if (HasFailure() || count < kEnoughToReachAll) return;
+  Reached outcomes;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
+    counts[RollbackRun(seed).run()] += 1;
+  };
+  const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), outcomes, run_one);
+  if (count < kEnoughToReachAll) return;
   for (const char* outcome : {"went on", "refused with a marker", "refused without a marker"}) {
     EXPECT_GT(outcomes[outcome], 0u) << "no run ended like this: " << outcome;
   }

@@ -128,7 +128,7 @@ void ApiCluster::add_machine(std::uint32_t node) {
                                                .node = "n1",
                                                .address = "n1:1",
                                                .key = "k1",
-                                               .format_level = container::kNewestFormat};
+                                               .format_level = format_level};
   }
   ContainerWorld shared{world_, site.net, site.judge, &marks_, &remote_};
   shared.contents = &contents_;

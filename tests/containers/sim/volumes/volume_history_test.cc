@@ -9,8 +9,11 @@
 #include <string>
 #include <vector>
 
+#include "containers/model/state/features.h"
 #include "sim/base/draw.h"
+#include "sim/base/released_levels.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/containers/sim/volumes/stack_operator.h"
 
 namespace sim::volume_history_test {
@@ -43,7 +46,12 @@ class History {
     Outcome (History::*run)();
   };
 
-  History(std::uint64_t seed, Counts& counts) : operator_(seed), counts_(counts) {}
+  History(std::uint64_t seed, Counts& counts) : operator_(seed), counts_(counts) {
+    // Earlier levels refuse the relative binds of these projects.
+    cluster_.format_level =
+        starting_level(seed, kReleasedContainerLevels, container::feature::kOperations.level,
+                       container::kNewestFormat);
+  }
 
   static const std::vector<Step>& steps() {
     static const std::vector<Step> kSteps{{"deploy", &History::deploy},
@@ -112,7 +120,7 @@ class History {
       if (!done && done.error().context.ends_with("and retry"))
         done = operator_.deploy(stack, project);
       cluster_.world().run_for(milliseconds(500));  // Another node may get the next request.
-      if (done) done = post("/v1/stacks/" + stack + "/start");
+      if (done && has_volume_rows()) done = post("/v1/stacks/" + stack + "/start");
       if (!done) return "stack " + stack + " is refused: " + done.error().context;
       for (const auto& service : project["services"].items()) {
         // A service that writes to a replicated drive keeps its one replica.
@@ -123,19 +131,31 @@ class History {
     return operator_.settle();
   }
 
+  /// Most steps keep the data only if the cluster records its volumes.
+  bool has_volume_rows() const {
+    return cluster_.format_level >= container::feature::kVolumeRows.level;
+  }
+
+  Step pick_step() {
+    if (cluster_.format_level < container::kNewestFormat && random_.chance(30)) {
+      return {"finalize", &History::finalize};
+    }
+    return has_volume_rows() ? pick(steps()) : Step{"deploy", &History::deploy};
+  }
+
   std::string run_round() {
-    if (random_.chance(6)) {
+    if (has_volume_rows() && random_.chance(6)) {
       counts_["restore into a new cluster"] += 1;
       return operator_.rebuild();
     }
-    const std::uint32_t drained = random_.chance(20) ? pick_node() : 0;
+    const std::uint32_t drained = has_volume_rows() && random_.chance(20) ? pick_node() : 0;
     const bool kills = random_.chance(35);
     core::Time end = cluster_.world().now();
     if (kills) end = schedule_kill();
     if (drained != 0 && random_.chance(50)) move_volumes_away(drained, kills);
     if (drained != 0) count("drain", drain(drained), kills);
     for (auto left = 1 + random_.below(3); left > 0; --left) {
-      const Step step = pick(steps());
+      const Step step = pick_step();
       stack_ = pick<std::string>({"shop", "blog"});
       cluster_.note(fmt::format("---- {}: {}", step.name, stack_));
       count(step.name, (this->*step.run)(), kills);
@@ -214,7 +234,7 @@ class History {
   void change_service(Json& project) {
     const std::string name = pick_service(project);
     project["services"][name]["environment"]["RELEASE"] = std::to_string(random_.below(1000));
-    if (!random_.chance(30)) return;
+    if (!has_volume_rows() || !random_.chance(30)) return;
     Json& volume = project["volumes"][role_of(name)];
     volume = volume.empty() ? Json{{"driver", "local"}} : Json::object();
   }
@@ -318,6 +338,12 @@ class History {
     return cluster_.post("/v1/volume-jobs", request).has_value();
   }
 
+  Outcome finalize() {
+    if (!cluster_.post("/v1/cluster/finalize-upgrade")) return false;
+    cluster_.format_level = container::kNewestFormat;
+    return true;
+  }
+
   Outcome change_default_drive() {
     const auto drive = pick<std::string>({"", "", "shared", "other", "ssd"});
     return cluster_.post("/v1/settings/volumes", {{"default_drive", drive}}).has_value();
@@ -335,33 +361,38 @@ void run_history(std::uint64_t seed, Counts& counts) {
   History history(seed, counts);
   const std::string problem = history.run();
   if (setting("SIM_PRINT", 0) > 0) std::cout << history.trace();
-  ASSERT_EQ(problem, "") << history.trace() << "to repeat: SIM_SEED=" << seed
-                         << " build/release/containers_sim_test --gtest_filter='*AnyHistory*'";
+  ASSERT_EQ(problem, "") << history.trace();
 }
 
 // Q64, Q65
 TEST(VolumeHistoryTest, AnyHistoryKeepsAllMarksAndOneWriter) {
   Counts counts;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t count =
-      only > 0 ? 1 : setting("SIM_SEEDS", kHistories * kSeedsPerHistory) / kSeedsPerHistory;
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    ASSERT_NO_FATAL_FAILURE(run_history(seed, counts));
-  }
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [what, times] : counts) std::cout << times << " " << what << "\n";
-  }
-  if (count < kHistoriesToReachAll) return;
+  const SeedRange seeds = chosen_seeds(kHistories * kSeedsPerHistory, kSeedsPerHistory);
+  if (run_seeds(seeds, counts, run_history) < kHistoriesToReachAll) return;
   for (const History::Step& step : History::steps()) {
     const std::string name = step.name;
     EXPECT_GT(counts[name + " accepted"], 2 * counts[name + " refused"]) << name;
   }
-  for (const char* what :
-       {"drain accepted", "power cut", "daemon killed", "restore into a new cluster",
-        "shared by design", "image left behind", "named kept", "anonymous kept", "image kept",
-        "bind kept", "path kept", "shared kept", "move for a drain accepted", "named moved",
-        "anonymous moved", "image moved", "bind moved", "path moved", "shared moved"}) {
+  for (const char* what : {"drain accepted",
+                           "power cut",
+                           "daemon killed",
+                           "restore into a new cluster",
+                           "shared by design",
+                           "image left behind",
+                           "named kept",
+                           "anonymous kept",
+                           "image kept",
+                           "bind kept",
+                           "path kept",
+                           "shared kept",
+                           "move for a drain accepted",
+                           "named moved",
+                           "anonymous moved",
+                           "image moved",
+                           "bind moved",
+                           "path moved",
+                           "shared moved",
+                           "finalize accepted"}) {
     EXPECT_GT(counts[what], 0u) << "no history reached this: " << what;
   }
 }

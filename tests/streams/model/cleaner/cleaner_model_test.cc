@@ -6,7 +6,7 @@
 #include "streams/model/cleaner/key_scan.h"
 #include "streams/model/cleaner/record_filter.h"
 #include "streams/model/record/pack_batch.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/model/cleaner/stored_batches.h"
 #include "tests/streams/support/keyed_history.h"
 
@@ -21,7 +21,7 @@ constexpr std::uint64_t kSeeds = 150;
 constexpr int kSteps = 120;
 constexpr core::WallMs kNow = 1'800'000'000'000;
 
-using Reached = std::map<std::string, std::uint64_t>;
+using sim::Reached;
 
 std::uint64_t weak_hash(std::string_view key) {
   return hash_key(key) % 4;
@@ -147,15 +147,9 @@ class ModelRun {
 };
 
 TEST(CleanerModelTest, EveryPassKeepsTheValueOfEachKey) {
-  const std::uint64_t only = sim::setting("SIM_SEED", 0);
-  const std::uint64_t last = only > 0 ? only : sim::setting("SIM_SEEDS", kSeeds);
   Reached reached;
-  for (std::uint64_t seed = std::max<std::uint64_t>(only, 1); seed <= last; ++seed) {
-    SCOPED_TRACE("SIM_SEED=" + std::to_string(seed));
-    ModelRun(seed, reached).run();
-    if (HasFailure()) return;
-  }
-  if (only > 0) return;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) { ModelRun(seed, counts).run(); };
+  if (sim::run_seeds(sim::chosen_seeds(kSeeds), reached, run_one) <= 1) return;
   EXPECT_EQ(reached.size(), 6U);
   for (const auto& [event, count] : reached) EXPECT_GT(count, 0U) << event;
 }

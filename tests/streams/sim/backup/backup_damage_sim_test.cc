@@ -4,7 +4,7 @@
 #include <set>
 
 #include "sim/base/draw.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/backup/backup_site.h"
 #include "tests/streams/sim/kafka/kafka_cluster.h"
 
@@ -254,19 +254,14 @@ class DamageRun {
 };
 
 TEST(BackupDamageSimTest, EveryAcknowledgedRecordIsReadableOrReportedAsLost) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kDamageSeeds);
-  Counts reached;
-  for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(fmt::format(
-        "to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='BackupDamageSim*'",
-        seed));
+  Reached reached;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
     DamageRun run(seed);
     run.run();
-    for (const auto& [what, times] : run.cluster.reached) reached[what] += times;
-  }
-  if (seeds < kDamageSeedsToReachAll || HasFailure()) return;
+    for (const auto& [what, times] : run.cluster.reached) counts[what] += times;
+  };
+  const std::uint64_t seeds = run_seeds(chosen_seeds(kDamageSeeds), reached, run_one);
+  if (seeds < kDamageSeedsToReachAll) return;
   for (const char* what : {"superseded", "partial", "complete", "repaired", "unrepaired"}) {
     EXPECT_GT(reached[what], 0u) << what;
     RecordProperty(what, std::to_string(reached[what]));

@@ -3,10 +3,11 @@
 #include <set>
 
 #include "sim/base/draw.h"
+#include "streams/model/features.h"
 #include "streams/model/record/marker.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/topic.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/backup/backup_client.h"
 #include "tests/streams/sim/kafka/kafka_clients.h"
 
@@ -40,7 +41,8 @@ struct ProducerTrace {
 
 class BackupRun {
  public:
-  explicit BackupRun(std::uint64_t seed) : cluster(seed) {}
+  explicit BackupRun(std::uint64_t seed)
+      : cluster(seed, false, starting_stream_level(seed, stream::feature::kBackups.level)) {}
   ~BackupRun() {
     world_.kill(kClient);
     for (std::size_t i = 0; i < nodes_.size(); ++i) nodes_.node(i).process().crash();
@@ -250,19 +252,15 @@ class BackupRun {
 };
 
 TEST(BackupSimTest, EveryBackupHasAllAcknowledgedRecordsAndWholeTransactions) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kBackupSeeds);
-  std::map<std::string, std::uint64_t> reached;
-  for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(fmt::format(
-        "to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='BackupSim*'", seed));
+  Reached reached;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
     BackupRun run(seed);
     run.run();
-    for (const auto& [what, times] : run.cluster.reached) reached[what] += times;
-  }
+    for (const auto& [what, times] : run.cluster.reached) counts[what] += times;
+  };
+  const std::uint64_t seeds = run_seeds(chosen_seeds(kBackupSeeds), reached, run_one);
   RecordProperty("backups", std::to_string(reached["checked"]));
-  if (seeds < kSeedsToReachAll || HasFailure()) return;
+  if (seeds < kSeedsToReachAll) return;
   EXPECT_GT(reached["checked"], 5 * seeds);
   for (const char* what : {"crash", "pause", "stop", "held", "cut in a commit",
                            "cut in a transaction", "stopped or restarted", "not recovered yet"}) {

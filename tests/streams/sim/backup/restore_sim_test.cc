@@ -8,7 +8,7 @@
 #include "streams/model/state/snapshot.h"
 #include "streams/node/repository/backup_restorer.h"
 #include "streams/node/repository/backup_writer.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/backup/backup_client.h"
 #include "tests/streams/sim/kafka/kafka_clients.h"
 
@@ -218,19 +218,14 @@ class RestoreRun {
 };
 
 TEST(RestoreSimTest, ClientsThatSurviveRestoresLoseAndSkipNoNewRecord) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kRestoreSeeds);
-  std::map<std::string, std::uint64_t> reached;
-  for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(fmt::format(
-        "to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='RestoreSim*'",
-        seed));
+  Reached reached;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
     RestoreRun run(seed);
     run.run();
-    for (const auto& [what, times] : run.reached()) reached[what] += times;
-  }
-  if (seeds < kFullRestoreSeeds || HasFailure()) return;
+    for (const auto& [what, times] : run.reached()) counts[what] += times;
+  };
+  const std::uint64_t seeds = run_seeds(chosen_seeds(kRestoreSeeds), reached, run_one);
+  if (seeds < kFullRestoreSeeds) return;
   for (const char* what :
        {"crash", "commit beyond the end", "restored twice", "restore in a transaction"}) {
     EXPECT_GT(reached[what], 0u) << what;

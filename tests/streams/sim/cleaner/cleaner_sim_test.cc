@@ -4,7 +4,7 @@
 
 #include "sim/base/draw.h"
 #include "streams/model/record/pack_batch.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/cleaner/partition_client.h"
 
 // Two compacted topics and their forks are written, read, trimmed and backed up, while the nodes
@@ -22,7 +22,6 @@ constexpr std::uint64_t kSeeds = 20;
 constexpr std::uint64_t kSeedsThatReachAll = 20;
 constexpr std::size_t kMaxForks = 4;
 
-using Reached = std::map<std::string, std::uint64_t>;
 using ClientPtr = std::shared_ptr<PartitionClient>;
 
 void draw_cleaner(core::Random& random, drivers::EngineOptions& engine) {
@@ -217,18 +216,10 @@ class CleanerRun {
 };
 
 TEST(CleanerSimTest, EveryReadGivesTheValuesOfTheUncompactedHistory) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t last = only > 0 ? only : setting("SIM_SEEDS", kSeeds);
   Reached reached;
-  for (std::uint64_t seed = std::max<std::uint64_t>(only, 1); seed <= last; ++seed) {
-    SCOPED_TRACE("SIM_SEED=" + std::to_string(seed));
-    CleanerRun(seed).run(reached);
-    if (HasFailure()) return;
-  }
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [event, count] : reached) fmt::print("{:>8} {}\n", count, event);
-  }
-  if (only > 0 || last < kSeedsThatReachAll) return;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) { CleanerRun(seed).run(counts); };
+  const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), reached, run_one);
+  if (count < kSeedsThatReachAll) return;
   for (const char* event :
        {"a pass", "a new owner", "a merge", "a removed value", "a removed tombstone",
         "a removal in a fork", "a commit", "an abort", "a retry of a removed batch", "a trim",

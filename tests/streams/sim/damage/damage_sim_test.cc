@@ -4,7 +4,7 @@
 #include "streams/engine/storage/damage_watch.h"
 #include "streams/model/plan/time_plan.h"
 #include "streams/model/state/check_view.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/damage/object_faults.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 #include "tests/streams/support/keyed_batch.h"
@@ -15,7 +15,6 @@ namespace sim {
 namespace {
 namespace damage_sim_test {
 
-using Reached = std::map<std::string, std::uint64_t>;
 using Offsets = std::set<core::Offset>;
 
 struct ExpectedStream {
@@ -221,15 +220,10 @@ class DamageRun {
 
 TEST(DamageSimTest, ARecordIsReadableOrReportedAndOtherStreamsMakeProgress) {
   constexpr std::uint64_t kSeeds = 30;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t count = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
   Reached reached;
-  for (std::uint64_t seed = first; seed < first + count && !HasFailure(); ++seed) {
-    SCOPED_TRACE("to repeat: SIM_SEED=" + std::to_string(seed));
-    DamageRun(seed, reached).run();
-  }
-  if (HasFailure() || count < kSeeds) return;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) { DamageRun(seed, counts).run(); };
+  const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), reached, run_one);
+  if (count < kSeeds) return;
   for (const char* what : {"outage", "loss in a fork", "failed read", "gap"}) {
     EXPECT_GT(reached[what], 0U) << what;
   }

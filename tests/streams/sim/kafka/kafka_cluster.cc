@@ -30,13 +30,17 @@ StreamNodeOptions draw_options(core::Random& random) {
 
 }  // namespace
 
-KafkaCluster::KafkaCluster(std::uint64_t seed, bool has_disasters)
+KafkaCluster::KafkaCluster(std::uint64_t seed, bool has_disasters, std::uint32_t level)
     : world(seed),
-      cluster_({world, log_, store_, lease_, make_chains}, kNodes, draw_options(world.random())) {
+      cluster_({world, log_, store_, lease_, make_chains}, kNodes, draw_options(world.random())),
+      upgrade_(world, seed) {
+  upgrade_.on_finalized = [this] { note("upgrade"); };
   if (has_disasters) add_disasters();
   for (std::size_t i = 0; i < kNodes; ++i) {
     StreamNode& node = cluster_.node(i).process();
     node.patience = kPatience;
+    node.options().newest_format = level;
+    upgrade_.add(node);
     node.log_line = [this, i](const std::string& line) {
       note(fmt::format("node {}", i + 1), line);
     };
@@ -182,6 +186,7 @@ void KafkaCluster::suffer(core::Time duration) {
   core::Random& random = world.random();
   late_percent_ = random.below(3);
   if (disasters_) disasters_->start();
+  upgrade_.start_within(duration / 2);
   for (const core::Time until = world.now() + duration; world.now() < until;) {
     ClusterNode& victim = cluster_.any();
     StreamNode& node = victim.process();
@@ -200,10 +205,13 @@ void KafkaCluster::suffer(core::Time duration) {
   }
   late_percent_ = 0;
   reached["stand-in leader"] = leaders_.stand_ins();
-  if (!disasters_) return;
-  disasters_->stop();
-  EXPECT_TRUE(world.run_until([this] { return disasters_->is_calm(); }, seconds(30)))
-      << "the recovery does not end";
+  if (disasters_) {
+    disasters_->stop();
+    EXPECT_TRUE(world.run_until([this] { return disasters_->is_calm(); }, seconds(30)))
+        << "the recovery does not end";
+  }
+  EXPECT_TRUE(world.run_until([this] { return upgrade_.is_done(); }, seconds(30)))
+      << "the upgrade does not end";
 }
 
 }  // namespace sim

@@ -9,6 +9,7 @@
 
 #include "sim/streams/cluster.h"
 #include "sim/streams/recovery/disasters.h"
+#include "sim/streams/upgrade/rolling_upgrade.h"
 #include "tests/streams/sim/kafka/leader_history.h"
 #include "tests/streams/sim/kafka/transactions_world.h"
 
@@ -27,8 +28,10 @@ class KafkaCluster {
     bool drops_strays = false;  // Such a request is lost if its node has not started on it.
   };
 
-  /// With `has_disasters`, suffer() also loses the database and recovers it.
-  explicit KafkaCluster(std::uint64_t seed, bool has_disasters = false);
+  /// With `has_disasters`, suffer() also loses the database and recovers it. It also upgrades a
+  /// cluster that was created at an earlier format `level`.
+  explicit KafkaCluster(std::uint64_t seed, bool has_disasters = false,
+                        std::uint32_t level = cluster::kNewestFormat);
   ~KafkaCluster();
 
   /// One mishap after the other for so long; then all is well again.
@@ -87,6 +90,7 @@ class KafkaCluster {
   SimStore store_{world};
   SimLeaseStore lease_{world};
   Cluster cluster_;
+  RollingUpgrade upgrade_;
   std::map<core::Life, std::unique_ptr<KafkaFront>> fronts_;
   stream::ViewPtr newest_ = std::make_shared<stream::View>();
   std::uint64_t late_percent_ = 0;

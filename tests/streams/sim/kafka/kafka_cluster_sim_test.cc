@@ -3,7 +3,8 @@
 #include <set>
 
 #include "sim/base/draw.h"
-#include "tests/base/sim/setting.h"
+#include "streams/model/features.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/kafka/kafka_clients.h"
 
 // Exactly once, while nodes fail and requests come late (P24, P25). Members of one group count: a
@@ -29,7 +30,10 @@ constexpr char kCounting[] = "counting";
 
 class KafkaClusterRun {
  public:
-  KafkaClusterRun(std::uint64_t seed, bool has_disasters) : cluster(seed, has_disasters) {}
+  KafkaClusterRun(std::uint64_t seed, bool has_disasters)
+      : cluster(
+            seed, has_disasters,
+            starting_stream_level(seed, has_disasters ? stream::feature::kLogArchive.level : 0)) {}
 
   void run() {
     ASSERT_EQ(world_.run(kClient, create_topic(cluster)), ErrorCode::none);
@@ -161,44 +165,30 @@ class KafkaClusterRun {
   std::vector<std::int64_t> positions_;
 };
 
-using Reached = std::map<std::string, std::uint64_t>;
-
-/// Returns how many seeds it was to run.
-std::uint64_t run_seeds(std::uint64_t usual_seeds, bool has_disasters, Reached& reached) {
-  const std::uint64_t divisor = has_disasters ? kRecoveryDivisor : 1;
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds =
-      only > 0 ? 1 : (setting("SIM_SEEDS", usual_seeds) + divisor - 1) / divisor;
-  for (std::uint64_t seed = first; seed < first + seeds && !::testing::Test::HasFailure(); ++seed) {
-    SCOPED_TRACE(
-        fmt::format("to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='{}*'",
-                    seed, has_disasters ? "KafkaRecoverySim" : "KafkaClusterSim"));
-    KafkaClusterRun run(seed, has_disasters);
-    run.run();
-    for (const auto& [what, times] : run.cluster.reached) reached[what] += times;
-  }
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [what, times] : reached) fmt::print("{} {}\n", times, what);
-  }
-  return seeds;
+template <bool kHasDisasters>
+void run_kafka_seed(std::uint64_t seed, Reached& reached) {
+  KafkaClusterRun run(seed, kHasDisasters);
+  run.run();
+  for (const auto& [what, times] : run.cluster.reached) reached[what] += times;
 }
 
 TEST(KafkaClusterSimTest, AnyGroupCountsExactlyOnceWhateverBefallsTheNodes) {
   Reached reached;
-  const std::uint64_t seeds = run_seeds(kKafkaSeeds, false, reached);
-  if (seeds < kKafkaSeedsToReachAll || HasFailure()) return;
+  const std::uint64_t seeds = run_seeds(chosen_seeds(kKafkaSeeds), reached, run_kafka_seed<false>);
+  if (seeds < kKafkaSeedsToReachAll) return;
   EXPECT_GT(reached["committed"], 20 * seeds) << "hardly anything happened";
-  for (const char* what : {"aborted", "a late request", "crash", "pause", "stop", "hung WAL",
-                           "cut log", "stand-in leader", "PRODUCER_FENCED", "UNKNOWN_MEMBER_ID"}) {
+  for (const char* what :
+       {"aborted", "a late request", "crash", "pause", "stop", "hung WAL", "cut log",
+        "stand-in leader", "PRODUCER_FENCED", "UNKNOWN_MEMBER_ID", "upgrade"}) {
     EXPECT_GT(reached[what], 0u) << what;
   }
 }
 
 TEST(KafkaRecoverySimTest, TransactionsAndOffsetsSurviveTheLossOfTheDatabase) {  // P26, P27
   Reached reached;
-  const std::uint64_t seeds = run_seeds(kRecoverySeeds, true, reached);
-  if (seeds < 5 || HasFailure()) return;
+  const std::uint64_t seeds =
+      run_seeds(chosen_seeds(kRecoverySeeds, kRecoveryDivisor), reached, run_kafka_seed<true>);
+  if (seeds < 5) return;
   EXPECT_GT(reached["committed"], 20 * seeds) << "hardly anything happened";
   for (const char* what : {"aborted", "database dropped", "database rolled back", "recovery killed",
                            "repeated recovery", "old primary writes after the recovery",

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "sim/base/draw.h"
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/kafka/kafka_clients.h"
 
 // Members of both protocols join, consume and leave while coordinators restart and are taken over.
@@ -32,7 +32,7 @@ constexpr core::Time kRebalance = seconds(60);
 
 class GroupRun {
  public:
-  explicit GroupRun(std::uint64_t seed) : cluster_(seed) {}
+  explicit GroupRun(std::uint64_t seed) : cluster_(seed, false, starting_stream_level(seed)) {}
 
   void run() {
     ASSERT_EQ(world_.run(kClient, create_topic(cluster_)), ErrorCode::none);
@@ -178,19 +178,14 @@ class GroupRun {
 };
 
 TEST(KafkaGroupSimTest, APartitionHasOneOwnerAndItsOffsetNeverGoesBack) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t seeds = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
-  std::map<std::string, std::uint64_t> reached;
-  for (std::uint64_t seed = first; seed < first + seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(fmt::format(
-        "to repeat: SIM_SEED={} build/release/streams_sim_test --gtest_filter='KafkaGroupSim*'",
-        seed));
+  Reached reached;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
     GroupRun run(seed);
     run.run();
-    for (const auto& [what, times] : run.reached()) reached[what] += times;
-  }
-  if (seeds < kEnoughToReachAll || HasFailure()) return;
+    for (const auto& [what, times] : run.reached()) counts[what] += times;
+  };
+  const std::uint64_t seeds = run_seeds(chosen_seeds(kSeeds), reached, run_one);
+  if (seeds < kEnoughToReachAll) return;
   for (const std::string group : {"classic", "range", "uniform"}) {
     EXPECT_GT(reached["committed in " + group], 10 * seeds) << group;
     EXPECT_GT(reached["a late commit in " + group], seeds) << group;

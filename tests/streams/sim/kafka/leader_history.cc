@@ -5,11 +5,14 @@
 #include <algorithm>
 
 #include "streams/kafka/partition_leaders.h"
+#include "streams/model/features.h"
 #include "streams/model/topic.h"
 
 namespace sim {
 
 void LeaderHistory::observe(const stream::View& view) {
+  // Earlier format levels change a leader within an epoch, as their releases did.
+  if (!view.nodes.cluster.supports(stream::feature::kOpeningAhead)) return;
   for (const auto& [id, row] : view.streams) {
     const kafka::Leader leader = drivers::reported_leader(view, row);
     if (leader.id < 0) continue;

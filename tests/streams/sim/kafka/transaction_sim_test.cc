@@ -1,7 +1,7 @@
 #include <map>
 #include <set>
 
-#include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/kafka/transactions_world.h"
 
 // Transactions of several producers, one of which is always about to die, and so is the node. Each
@@ -187,13 +187,9 @@ class TransactionRun : public StreamNodeWorld {
 };
 
 TEST(TransactionSimTest, AnyTransactionIsSeenWholeOrNotAtAll) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : 1;
-  const std::uint64_t last = only > 0 ? only : setting("SIM_SEEDS", kSeeds);
-  for (std::uint64_t seed = first; seed <= last && !::testing::Test::HasFailure(); ++seed) {
-    SCOPED_TRACE("SIM_SEED=" + std::to_string(seed));
-    TransactionRun(seed).run();
-  }
+  Reached reached;
+  run_seeds(chosen_seeds(kSeeds), reached,
+            [](std::uint64_t seed, Reached&) { TransactionRun(seed).run(); });
 }
 
 }  // namespace transaction_sim_test

@@ -7,6 +7,7 @@
 
 #include "sim/streams/cluster_run.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/chains.h"
 
 // The cluster simulation with losses of the database. docs/internals/simulation.md lists its
@@ -54,23 +55,15 @@ constexpr const char* kEvents[] = {
 };
 
 TEST(RecoverySimTest, NoAcknowledgedChangeIsLostWithTheDatabase) {  // P26, P27, P28, P29, P30
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t count = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
-  std::map<std::string, std::uint64_t> reached;
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
+  Reached reached;
+  const auto run_one = [](std::uint64_t seed, Reached& counts) {
     ClusterOptions options = ClusterOptions::draw_with_disasters(seed);
     options.prints = setting("SIM_PRINT", 0) > 0;
     ClusterRun run(seed, options, make_chains);
-    ASSERT_EQ(run.run(), "")
-        << "to repeat: SIM_SEED=" << seed
-        << " build/release/streams_sim_test --gtest_filter='RecoverySim*Lost*'\n"
-        << run.log_tail();
-    for (const auto& [what, times] : run.reached()) reached[what] += times;
-  }
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [what, times] : reached) fmt::print("{} {}\n", times, what);
-  }
+    ASSERT_EQ(run.run(), "") << run.log_tail();
+    for (const auto& [what, times] : run.reached()) counts[what] += times;
+  };
+  const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), reached, run_one);
   if (count < kEnoughToReachAll) return;
   for (const char* event : kEvents) EXPECT_GT(reached[event], 0u) << "no run reached: " << event;
 }

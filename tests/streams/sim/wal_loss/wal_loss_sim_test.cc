@@ -12,6 +12,7 @@
 #include "sim/streams/segments/segments.h"
 #include "streams/node/recover/database_source.h"
 #include "tests/base/sim/setting.h"
+#include "tests/base/support/seeds.h"
 #include "tests/streams/sim/chains.h"
 #include "tests/streams/sim/wal_loss/resending_producer.h"
 
@@ -34,8 +35,6 @@ constexpr core::NodeId kObserver{1001};
 
 enum class Fault { none, lost, corrupt, truncated };
 constexpr const char* kFaultNames[] = {"intact", "lost", "corrupt", "truncated"};
-
-using Reached = std::map<std::string, std::uint64_t>;
 
 /// Even seeds run a single node with a local WAL, and odd seeds three nodes with object chains.
 class WalLossRun {
@@ -263,18 +262,9 @@ class WalLossRun {
 };
 
 TEST(WalLossSimTest, EveryLossIsReportedAndResentRecordsAreStored) {
-  const std::uint64_t only = setting("SIM_SEED", 0);
-  const std::uint64_t first = only > 0 ? only : setting("SIM_FIRST", 1);
-  const std::uint64_t count = only > 0 ? 1 : setting("SIM_SEEDS", kSeeds);
   Reached reached;
-  for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    WalLossRun(seed, reached).run();
-    ASSERT_FALSE(HasFailure()) << "to repeat: SIM_PRINT=1 SIM_SEED=" << seed
-                               << " build/release/streams_sim_test --gtest_filter='WalLossSim*'";
-  }
-  if (setting("SIM_PRINT_REACHED", 0) > 0) {
-    for (const auto& [what, times] : reached) fmt::print("{} {}\n", times, what);
-  }
+  const auto run_one = [](std::uint64_t seed, Reached& counts) { WalLossRun(seed, counts).run(); };
+  const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), reached, run_one);
   if (count < kEnoughToReachAll) return;
   for (const char* event :
        {"lost local WAL abandoned", "corrupt local WAL abandoned", "truncated local WAL abandoned",
