@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -124,6 +125,34 @@ TEST_F(ChainWalTest, ATrimThatOnlyAFailedAppendDeclaresKeepsTheLength) {
   EXPECT_TRUE(user_.run(store.take_over_complete(kLife, 2)));
   EXPECT_EQ(user_.content(kLife), "");
   EXPECT_EQ(user_.run(store.trimmed_records(kLife)).value(), 2u);
+}
+
+// Found by seed 40 of the consumer group simulation, in which a transfer waited for the trim.
+TEST_F(ChainWalTest, ATrimReturnsAlthoughLaterTrimsKeepAddingWork) {
+  const auto wal = user_.create(kLife);
+  faults().least_latency = faults().most_latency = 10ms;
+  std::uint64_t records = 0;
+  std::set<std::uint64_t> running;
+  const auto append_and_trim = [&] {
+    twin_.place().start(wal->append({core::Bytes(std::string("a"))}),
+                        [&](const core::Result<ports::WalRecord>& record) {
+                          ASSERT_TRUE(record);
+                          running.insert(++records);
+                          twin_.place().start(
+                              wal->trim(records),
+                              [&running, own = records](const core::Result<void>& done) {
+                                EXPECT_TRUE(done);
+                                running.erase(own);
+                              });
+                        });
+  };
+  for (int i = 0; i < 100; ++i) {
+    append_and_trim();
+    twin_.here.world().run_for(8ms);
+  }
+  EXPECT_TRUE(running.empty() || *running.begin() > 10) << "an early trim is still running";
+  twin_.place().run_until([&] { return records == 100 && running.empty(); });
+  EXPECT_FALSE(twin_.objects.find(object(90)));
 }
 
 TEST_F(ChainWalTest, TheSealStandsWhereTheWriterWouldGoOn) {

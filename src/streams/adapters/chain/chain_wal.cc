@@ -201,20 +201,21 @@ ports::Task<core::Result<void>> ChainWal::trim(std::uint64_t first_needed) {
     declared_ = std::max(declared_, kept_.empty() ? confirmed_ : kept_.front().number);
     if (kept_.empty()) declared_ = std::max(declared_, last + 1);
   }
-  if (std::exchange(is_removing_, true)) co_return core::Result<void>();
+  // The end is fixed here. A call that followed it would never return while appends are as fast as
+  // deletions, and a transfer waits for this call. Concurrent calls may delete an object twice.
+  const std::uint64_t removable = removable_end();
   core::Result<void> result;
   // Nobody looks below what was durably declared, so the order does not matter. Void numbers are
   // among them.
-  while (result && removed_ < removable_end()) {
-    const std::uint64_t end = std::min(removable_end(), removed_ + kRemovedAtOnce);
+  while (result && removed_ < removable) {
+    const std::uint64_t end = std::min(removable, removed_ + kRemovedAtOnce);
     std::vector<std::string> names;
     for (std::uint64_t number = removed_; number < end; ++number) {
       names.push_back(chain_name(owner_, number));
     }
     result = co_await store_.remove_all(std::move(names));
-    if (result) removed_ = end;
+    if (result) removed_ = std::max(removed_, end);
   }
-  is_removing_ = false;
   co_return result;
 }
 

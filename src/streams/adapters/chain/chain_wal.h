@@ -115,8 +115,7 @@ class ChainWal final : public ports::Wal {
   std::deque<Kept> kept_;       // Durable objects that are not removed.
   std::uint64_t declared_ = 0;  // What the next object's `first` says.
   std::uint64_t durably_declared_ = 0;
-  std::uint64_t removed_ = 0;  // Numbers below are gone.
-  bool is_removing_ = false;
+  std::uint64_t removed_ = 0;                              // Numbers below are gone.
   std::shared_ptr<void> alive_ = std::make_shared<int>();  // For frames that outlive this.
 };
 
