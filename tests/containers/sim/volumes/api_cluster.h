@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/drivers/admin/admin_client.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
 #include "containers/service/api/json/view_json.h"
 #include "sim/containers/container_host.h"
@@ -63,7 +64,9 @@ class ApiCluster {
   std::function<void(ContainerHost&)> on_machine = [](ContainerHost&) {};
   bool has_volume_backups = false;  // The daemons run the schedule and keep quotas.
   bool keeps_data = true;           // False: found() begins with empty disks and drives.
-  std::uint32_t format_level = container::kNewestFormat;  // For the next call of found().
+  /// The level with which found() creates the cluster. Update it after finalizing an upgrade.
+  std::uint32_t format_level = container::kNewestFormat;
+  bool has_volume_rows() const { return format_level >= container::feature::kVolumeRows.level; }
 
  private:
   class Channel;

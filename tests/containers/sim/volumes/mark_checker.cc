@@ -96,7 +96,7 @@ MarkChecker::Series& MarkChecker::series_for(const Writer& writer, const std::st
   Series*& series = current_[key];
   if (series != nullptr && is_image && writer.data()->empty() && is_on_failed_node(*series)) {
     reached_["image left behind"] += 1;
-    series->is_left_behind = true;
+    series->needs_event = cluster_.has_volume_rows();  // Earlier levels have no such event.
     series = nullptr;
   }
   if (series == nullptr) {
@@ -152,7 +152,7 @@ void MarkChecker::check_at_rest() {
     const auto reports_it = [&series](const std::string& event) {
       return event.find(series.first_path + ",") != std::string::npos;
     };
-    if (series.is_left_behind && std::ranges::none_of(events_, reports_it)) {
+    if (series.needs_event && std::ranges::none_of(events_, reports_it)) {
       fail(fmt::format("volume {} was left behind without an event", series.first_path));
     }
   }

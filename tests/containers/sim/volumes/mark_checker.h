@@ -41,7 +41,7 @@ class MarkChecker {
     std::uint64_t last = 0;
     std::string location = {};
     std::set<std::uint32_t> failed_nodes = {};  // Since the cluster was last healthy with it.
-    bool is_left_behind = false;
+    bool needs_event = false;                   // It was left behind.
   };
 
   struct Writer {

@@ -120,7 +120,7 @@ class History {
       if (!done && done.error().context.ends_with("and retry"))
         done = operator_.deploy(stack, project);
       cluster_.world().run_for(milliseconds(500));  // Another node may get the next request.
-      if (done && has_volume_rows()) done = post("/v1/stacks/" + stack + "/start");
+      if (done && cluster_.has_volume_rows()) done = post("/v1/stacks/" + stack + "/start");
       if (!done) return "stack " + stack + " is refused: " + done.error().context;
       for (const auto& service : project["services"].items()) {
         // A service that writes to a replicated drive keeps its one replica.
@@ -132,23 +132,20 @@ class History {
   }
 
   /// Most steps keep the data only if the cluster records its volumes.
-  bool has_volume_rows() const {
-    return cluster_.format_level >= container::feature::kVolumeRows.level;
-  }
-
   Step pick_step() {
     if (cluster_.format_level < container::kNewestFormat && random_.chance(30)) {
       return {"finalize", &History::finalize};
     }
-    return has_volume_rows() ? pick(steps()) : Step{"deploy", &History::deploy};
+    return cluster_.has_volume_rows() ? pick(steps()) : Step{"deploy", &History::deploy};
   }
 
   std::string run_round() {
-    if (has_volume_rows() && random_.chance(6)) {
+    if (cluster_.has_volume_rows() && random_.chance(6)) {
       counts_["restore into a new cluster"] += 1;
       return operator_.rebuild();
     }
-    const std::uint32_t drained = has_volume_rows() && random_.chance(20) ? pick_node() : 0;
+    const std::uint32_t drained =
+        cluster_.has_volume_rows() && random_.chance(20) ? pick_node() : 0;
     const bool kills = random_.chance(35);
     core::Time end = cluster_.world().now();
     if (kills) end = schedule_kill();
@@ -234,7 +231,7 @@ class History {
   void change_service(Json& project) {
     const std::string name = pick_service(project);
     project["services"][name]["environment"]["RELEASE"] = std::to_string(random_.below(1000));
-    if (!has_volume_rows() || !random_.chance(30)) return;
+    if (!cluster_.has_volume_rows() || !random_.chance(30)) return;
     Json& volume = project["volumes"][role_of(name)];
     volume = volume.empty() ? Json{{"driver", "local"}} : Json::object();
   }
@@ -346,6 +343,9 @@ class History {
 
   Outcome change_default_drive() {
     const auto drive = pick<std::string>({"", "", "shared", "other", "ssd"});
+    // A stack from before volume rows is not pinned to such a drive's node
+    // (docs/concepts/volumes.md).
+    if (drive == "ssd" && !cluster_.has_volume_rows()) return std::nullopt;
     return cluster_.post("/v1/settings/volumes", {{"default_drive", drive}}).has_value();
   }
 

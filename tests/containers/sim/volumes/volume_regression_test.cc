@@ -2,6 +2,7 @@
 
 #include <iostream>
 
+#include "containers/model/state/features.h"
 #include "tests/containers/sim/volumes/stack_operator.h"
 
 // Short forms of the random histories that found faults.
@@ -64,6 +65,21 @@ class VolumeScriptTest : public testing::Test, protected StackOperator {
     return cluster.backups().back().made.files;
   }
 };
+
+// Seed 16.
+TEST_F(VolumeScriptTest, AMovedVolumeFromBeforeVolumeRowsIsFoundWithoutItsDefaultDrive) {
+  cluster.format_level = container::feature::kOperations.level;
+  ASSERT_TRUE(cluster.found());
+  ASSERT_EQ(post("/v1/settings/volumes", {{"default_drive", "shared"}}), "");
+  const Json project = marking_project({{"db", marking_service("shop", "db", {"named"})}});
+  deploy_up(project);
+  ASSERT_EQ(post("/v1/cluster/finalize-upgrade"), "");
+  const Json job{{"kind", "move"}, {"volume", "drive:shared/shop/db"}, {"to", "drive:other"}};
+  ASSERT_EQ(post("/v1/volume-jobs", job), "");
+  ASSERT_TRUE(cluster.change(core::HttpMethod::remove, "/v1/stacks/shop"));
+  ASSERT_EQ(post("/v1/settings/volumes", {{"default_drive", ""}}), "");
+  deploy_up(project);
+}
 
 TEST_F(VolumeScriptTest, ARollbackAsksAboutAServiceThatWasRenamedAndThenRemoved) {
   const Json version = deploy_up(project_with({"db", "api"}));

@@ -72,8 +72,10 @@ class VolumeCollector {
     const auto& rows = state_.volumes.rows;
     for (auto at = rows.lower_bound({"drive:", ""});
          at != rows.end() && at->first.name.starts_with("drive:"); ++at) {
-      const bool is_ours = at->second.is_inferred && at->second.stack == stack_;
-      if (is_ours && at->first.name.ends_with("/" + key) && !declared_.contains(at->first.name)) {
+      // A move or a restore keeps the name, but its new row is not inferred.
+      const std::string ending = (at->second.is_inferred ? "/" : "/" + stack_ + "/") + key;
+      const bool is_ours = at->second.stack == stack_ && at->first.name.ends_with(ending);
+      if (is_ours && !declared_.contains(at->first.name)) {
         candidates.push_back(at->first.name);
       }
     }
