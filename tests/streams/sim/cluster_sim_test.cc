@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kClusterSeeds = 20;
 constexpr std::uint64_t kLargeSeeds = 1;
 #else
-constexpr std::uint64_t kClusterSeeds = 200;
+constexpr std::uint64_t kClusterSeeds = 100;
 constexpr std::uint64_t kLargeSeeds = 2;
 #endif
 

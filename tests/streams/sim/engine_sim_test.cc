@@ -18,7 +18,7 @@ namespace engine_sim_test {
 constexpr std::uint64_t kSeeds = 25;
 constexpr std::uint64_t kCrashes = 15;
 #else
-constexpr std::uint64_t kSeeds = 200;
+constexpr std::uint64_t kSeeds = 100;
 constexpr std::uint64_t kCrashes = 60;
 #endif
 

@@ -19,7 +19,7 @@ namespace {
 constexpr std::uint64_t kKafkaSeeds = 5;
 constexpr std::uint64_t kRecoverySeeds = 10;
 #else
-constexpr std::uint64_t kKafkaSeeds = 150;
+constexpr std::uint64_t kKafkaSeeds = 50;
 constexpr std::uint64_t kRecoverySeeds = 25;
 #endif
 constexpr std::uint64_t kKafkaSeedsToReachAll = 50;

@@ -11,12 +11,16 @@
 namespace sim {
 
 void LeaderHistory::observe(const stream::View& view) {
-  // Earlier format levels change a leader within an epoch, as their releases did.
-  if (!view.nodes.cluster.supports(stream::feature::kOpeningAhead)) return;
   for (const auto& [id, row] : view.streams) {
+    if (!view.nodes.cluster.supports(stream::feature::kOpeningAhead)) {
+      const auto epoch = static_cast<std::int32_t>(raw(row.epoch));
+      terms_[{id, std::max(epoch, 1)}].is_from_earlier_level = true;
+      continue;
+    }
     const kafka::Leader leader = drivers::reported_leader(view, row);
     if (leader.id < 0) continue;
-    Term& term = terms_.try_emplace({id, leader.epoch}, Term{leader.id}).first->second;
+    Term& term = terms_[{id, leader.epoch}];
+    if (term.leader < 0) term.leader = leader.id;
     EXPECT_EQ(term.leader, leader.id) << row.name << " has two leaders at epoch " << leader.epoch;
     EXPECT_FALSE(view.nodes.find(static_cast<core::NodeId>(leader.id))->fenced) << row.name;
     const kafka::Leader hint = drivers::serving_leader(view, row);
@@ -35,7 +39,7 @@ void LeaderHistory::check_epoch_changes() const {
     const auto later = terms_.find({key.first, key.second + 1});
     if (later == terms_.end() || later->second.leader != term.leader) continue;
     const bool has_restarted = term.owner && later->second.owner != term.owner;
-    EXPECT_TRUE(has_restarted || term.had_transfer)
+    EXPECT_TRUE(has_restarted || term.had_transfer || term.is_from_earlier_level)
         << "stream " << raw(key.first) << " left epoch " << key.second << " but kept its leader";
   }
 }

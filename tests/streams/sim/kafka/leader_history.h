@@ -9,7 +9,8 @@
 
 namespace sim {
 
-/// Checks that the leaders and leader epochs that Kafka clients see change together.
+/// Checks that the leaders and leader epochs that Kafka clients see change together. Below
+/// kOpeningAhead they do not, so an epoch that began there may end without a new leader.
 class LeaderHistory {
  public:
   /// Call with every view of every node, in any order. Fails the test if an epoch has two leaders.
@@ -28,6 +29,7 @@ class LeaderHistory {
     std::optional<core::Life> owner{};
     bool had_stand_in = false;
     bool had_transfer = false;
+    bool is_from_earlier_level = false;
   };
 
   std::map<std::pair<core::StreamId, std::int32_t>, Term> terms_;
