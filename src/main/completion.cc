@@ -100,9 +100,8 @@ std::string fish_script(const Choices& choices) {
     }
     for (const Choice& choice : list) {
       const bool flag = choice.word.starts_with("--");
-      script +=
-          fmt::format("complete -c clouduler -n '{}' {} {} -d {}\n", when, flag ? "-l" : "-a",
-                      flag ? choice.word.substr(2) : choice.word, shell_quoted(choice.help));
+      script += fmt::format("complete -c clouduler -n '{}' {} {} -d {}\n", when, flag ? "-l" : "-a",
+                            flag ? choice.word.substr(2) : choice.word, shell_quoted(choice.help));
     }
   }
   return script;

@@ -135,9 +135,9 @@ std::optional<core::HttpResponse> AccessHandler::authorize(const permit::Token& 
   const Need* missing = first_missing(&token, needs);
   if (missing == nullptr) return std::nullopt;
   book_.refusals().lacking.fetch_add(1, std::memory_order_relaxed);
-  return refusal(403,
-                 fmt::format("the access token '{}' grants {}, but this request requires {}",
-                             token.name, permit::text_of(token.grants), permit::text_of(*missing)));
+  return refusal(
+      403, fmt::format("the access token '{}' grants {}, but this request requires {}", token.name,
+                       permit::text_of(token.grants), permit::text_of(*missing)));
 }
 
 ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(
