@@ -14,10 +14,10 @@ set(PCH_ASYNC ${PCH_PURE}
   <boost/asio/io_context.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>
   <boost/asio/as_tuple.hpp>)
 
-# clouduler_pch(NAME OPTIMIZE flag HEADERS header...): for components with `PCH NAME`. OPTIMIZE
+# clouduler_pch(NAME OPTIMIZE flag... HEADERS header...): for components with `PCH NAME`. OPTIMIZE
 # overrides the preset's optimization level for all of them.
 function(clouduler_pch name)
-  cmake_parse_arguments(ARG "" "OPTIMIZE" "HEADERS" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "OPTIMIZE;HEADERS" ${ARGN})
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/pch/${name}.cc CONTENT "")
   add_library(pch_${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/pch/${name}.cc)
   target_precompile_headers(pch_${name} PRIVATE ${ARG_HEADERS})

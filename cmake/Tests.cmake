@@ -7,7 +7,7 @@ find_package(benchmark REQUIRED CONFIG)
 # Test code takes longer to optimize than to run. -Og emits far fewer functions than -O0.
 set(TEST_OPTIMIZE -O0)
 if(CLOUDULER_COLD_FLAGS)
-  set(TEST_OPTIMIZE -Og)
+  set(TEST_OPTIMIZE -Og -g0)  # Assertions print their own line numbers.
 endif()
 clouduler_pch(test HEADERS ${PCH_ASYNC} <gmock/gmock.h> <gtest/gtest.h> OPTIMIZE ${TEST_OPTIMIZE})
 

@@ -40,9 +40,8 @@ def need_test_hosts():
 
 
 def seed_of(variable):
-    """The seed that the environment sets, or else one that depends only on the commit."""
-    commit = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True).stdout
-    return int(os.environ.get(variable, int(commit[:7] or "1", 16)))
+    """The seed that the environment sets, or else a fixed one. The long parts derive CLOUDULER_SEED from the commit."""
+    return int(os.environ.get(variable) or os.environ.get("CLOUDULER_SEED") or 1)
 
 
 _given_out = set()

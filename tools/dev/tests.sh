@@ -8,11 +8,20 @@ if [ "${1:-}" != run ]; then
   unset AWS_CONTAINER_CREDENTIALS_{RELATIVE,FULL}_URI AWS_WEB_IDENTITY_TOKEN_FILE
 fi
 
-passed=0 failed=0 skipped=0 failed_steps=()
+passed=0 failed=0 skipped=0 failed_steps=() step_began=0
 ALL_SERVICES=(base streams containers main)
+TIMES=build/times  # The duration of each step in steps.tsv, and of each test in JUnit reports.
+
+# record_time WHAT: records the seconds since the previous step ended.
+record_time() {
+  mkdir -p $TIMES
+  printf '%s\t%d\t%s\n' "$(date +%FT%T)" $((SECONDS - step_began)) "$1" >>$TIMES/steps.tsv
+  step_began=$SECONDS
+}
 
 # tally PASSED FAILED EXIT_CODE WHAT: a step that fails without a failed test counts as one failure.
 tally() {
+  record_time "$4"
   passed=$((passed + $1)) failed=$((failed + $2))
   if [ "$3" != 0 ] && [ "$2" = 0 ]; then failed=$((failed + 1)); fi
   if [ "$3" = 0 ]; then say "$4: passed"; else say "$4: FAILED"; failed_steps+=("$4"); fi
@@ -36,7 +45,6 @@ need_release() {
 }
 
 run_linters() { .venv/bin/python tools/lint.py; }
-compile_unit_tests() { compile release "${ALL_SERVICES[@]/%/_tests}"; }
 
 # start_background FUNCTION: runs it at the lowest priority, so that it does not delay the tests.
 start_background() {
@@ -78,46 +86,73 @@ check_test_hosts() {
   fi
 }
 
-# unit_tests PRESET KINDS SERVICE...: KINDS is a regular expression for model, sim, system and fuzz.
-# UNIT_TESTS, if set, is one for the names of the tests.
+# unit_tests PRESET KINDS SERVICE...: KINDS is `all`, or some of model, sim and system with | between them.
+# UNIT_TESTS, if set, is a regular expression for the start of KIND.Suite.Name.
 unit_tests() {
-  local preset=$1 kinds=$2 code=0 what report ok bad
+  local preset=$1 kinds=$2 code=0 what report ok bad kind targets=()
   shift 2
-  what="unit tests and simulations ($preset: $*)"
-  need "${SERVER_PACKAGES[@]}"
-  if ! compile_tests "$preset" "${@/%/_tests}"; then tally 0 0 1 "$what do not compile"; return; fi
-  need_versitygw
-  report=$(mktemp)
+  what="${kinds//|/ and } tests ($preset: $*)"
+  report=$PWD/$TIMES/$(date +%FT%T)-$preset-${kinds//|/-}.xml
+  for kind in ${kinds//|/ }; do targets+=("${@/%/_${kind}_test}"); done
+  if [ "$kinds" = all ]; then targets=("${@/%/_tests}") kinds='model|sim|system|fuzz'; fi
+  if [[ $kinds = *system* ]]; then need "${SERVER_PACKAGES[@]}"; need_versitygw; fi
+  if ! compile_tests "$preset" "${targets[@]}"; then tally 0 0 1 "$what do not compile"; return; fi
+  record_time "preparing the $what"
   ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
-    --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._]($kinds)[._].*(${UNIT_TESTS:-.})" >"$report.log" 2>&1 || code=$?
+    --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._](${UNIT_TESTS:-$kinds})" >"$report.log" 2>&1 || code=$?
   grep -vE '^ +Start +[0-9]+:|(Passed|Skipped) +[0-9.]+ sec$' "$report.log" || true
   ok=$(grep -c '<testcase .* status="run"' "$report" || true)
   bad=$(grep -c '<testcase .* status="fail"' "$report" || true)
   skipped=$((skipped + $(grep -c '<testcase .* status="notrun"' "$report" || true)))
   tally "$ok" "$bad" $code "$what"
-  rm -f "$report" "$report.log"
+  rm "$report.log"
 }
 
-# scenarios PRESET [PYTEST_ARG...]: MEANWHILE names a function that uses the CPU time that they leave.
-scenarios() {
-  local preset=$1 code=0 out ok bad errors skips
-  shift
-  if ! compile "$preset" clouduler; then tally 0 0 1 "scenarios ($preset does not compile)"; return; fi
-  need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
-  [ -n "${CORE_ONLY:-}" ] || need_linters  # tooling_test.py tries them.
-  [ -z "${MEANWHILE:-}" ] || start_background "$MEANWHILE"
+# named_unit_tests SERVICE.KIND[.NAME]: compiles only the program that has those tests.
+named_unit_tests() {
+  [[ $1 =~ ^(base|streams|containers|main)\.(model|sim|system)(\.|$) ]] ||
+    die "invalid test name '$1'; use SERVICE.KIND.NAME, such as streams.sim.StreamExpiryTest, where KIND is model, sim or system"
+  UNIT_TESTS=${1#*.} unit_tests release "${BASH_REMATCH[2]}" "${BASH_REMATCH[1]}"
+}
+
+# A regular expression for the test suites that SIM_SEEDS, SIM_LARGE_SEEDS or SIM_CRASHES can shorten.
+random_suites() {
+  grep -rlE --include='*_test.cc' 'chosen_seeds|"SIM_(LARGE_SEEDS|CRASHES)"' tests |
+    xargs sed -nE 's/^TEST(_F)?\((\w+),.*/\2[.]/p' | sort -u | paste -sd '|'
+}
+
+need_core_tools() {
+  need "${SERVER_PACKAGES[@]}" curl
   need_venv
-  need_npm web
+  need_npm tests/streams/conformance
+}
+
+need_scenario_tools() {
+  need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+  need_core_tools
+  need_linters  # tooling_test.py tries them.
   need_go
   need_versitygw
   need_traefik
   need_docker_compose
   need_kafka_java
   need_sshd
-  need_npm tests/streams/conformance
   need_npm tests/streams/clients
+}
+
+# scenarios PRESET [PYTEST_ARG...]: MEANWHILE names a function that uses the CPU time that they leave.
+# PREPARE names one that installs their tools, if they do not need all.
+scenarios() {
+  local preset=$1 code=0 out ok bad errors skips
+  shift
+  if ! compile "$preset" clouduler; then tally 0 0 1 "scenarios ($preset does not compile)"; return; fi
+  record_time "compiling the program ($preset)"
+  "${PREPARE:-need_scenario_tools}"
+  record_time "preparing the scenarios' tools"
+  [ -z "${MEANWHILE:-}" ] || start_background "$MEANWHILE"
   out=$(mktemp)
-  CLOUDULER_BINARY=${SCENARIO_BINARY:-$PWD/build/$preset/clouduler} .venv/bin/python -m pytest "$@" 2>&1 | tee "$out" || code=$?
+  CLOUDULER_BINARY=${SCENARIO_BINARY:-$PWD/build/$preset/clouduler} .venv/bin/python -m pytest \
+    --junitxml="$TIMES/$(date +%FT%T)-$preset-scenarios.xml" "$@" 2>&1 | tee "$out" || code=$?
   read -r ok bad errors skips < <(for word in passed failed error skipped; do
     tail -n 1 "$out" | grep -oE "[0-9]+ $word" | grep -oE '[0-9]+' || echo 0
   done | xargs)
@@ -129,190 +164,35 @@ scenarios() {
 # Scenarios mostly wait for timeouts, so several run on each core.
 parallel_scenarios() { scenarios "$@" --numprocesses="${SCENARIO_WORKERS:-4}"; }
 
-# mutants [SERVICE_OR_NAME...]
-mutants() {
-  local code=0 out
-  need python3
-  configure_tests release
-  out=$(mktemp)
-  python3 tools/mutants.py "$@" 2>&1 | tee "$out" || code=$?
-  tally "$(grep -c ': caught' "$out" || true)" "$(grep -cE ': SURVIVES|bring it up' "$out" || true)" $code "mutants"
-  rm "$out"
-}
-
-fuzzer_names() { find fuzz -name '*_fuzz.cc' -printf '%f\n' | sed 's/_fuzz.cc//' | sort; }
-
-# fuzzer_home NAME: the folder with that fuzzer, its corpus and its dictionary.
-fuzzer_home() { find fuzz -name "$1_fuzz.cc" -printf '%h\n' | grep .; }
-
-# one_fuzzer NAME SECONDS
-one_fuzzer() {
-  local name=$1 log=build/clang/$1.log home
-  home=$(fuzzer_home "$name")
-  mkdir -p build/clang/found/"$name"
-  if build/clang/"${name}"_fuzz -dict="$home/dictionaries/$name.dict" -max_total_time="$2" \
-    -timeout=20 -rss_limit_mb=4096 -artifact_prefix=build/clang/found/"$name"- \
-    build/clang/found/"$name" "$home/corpus/$name" >"$log" 2>&1; then
-    echo "fuzz $name: $(sed -n 's/^Done \([0-9]*\) runs.*/\1 runs/p' "$log")"
-  else
-    tail -n 60 "$log"
-    echo "fuzz $name: FAILED, input kept as build/clang/found/$name-*"
-    return 1
-  fi
-}
-
-# fuzzers SECONDS: each fuzzer for that long, unless CLOUDULER_FUZZ_SEC is set.
-fuzzers() {
-  local seconds=${CLOUDULER_FUZZ_SEC:-$1} bad failures
-  if ! compile_tests clang fuzzers; then tally 0 0 1 "fuzzers do not compile"; return; fi
-  say "running each fuzzer for $seconds s"
-  export -f one_fuzzer fuzzer_home
-  bad=$(mktemp)
-  fuzzer_names | xargs -P "$(nproc)" -I NAME bash -c "one_fuzzer NAME $seconds || echo NAME >>$bad"
-  failures=$(wc -l <"$bad")
-  rm "$bad"
-  tally $(($(fuzzer_names | wc -l) - failures)) "$failures" "$failures" fuzzers
-}
-
-# ---- the long run --------------------------------------------------------------------------------
-
-OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the part `stores` installs them.
-APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
-CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
-STORAGE=tests/containers/scenario/storage  # Only the parts `storage-*` make its roots.
-PARITY=tests/containers/scenario/parity
-SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
-LONG_PARTS=(crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
-  network drives storage-debian-{12,13} volumes install clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
-  sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
-
-# scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
-scenario_group() {
-  local kafka=tests/streams/scenario/kafka marks="not suite and not load"
-  case "$2" in
-    node)  # The ignored files test packages, which only the parts `install`, `clone-*` and `arm64` build.
-      parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
-        --ignore=tests/main/scenario/{install,arm64}_test.py ;;
-    cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
-    containers) parallel_scenarios "$1" tests/containers -m "$marks" -k "not all_projects" "${CEPH[@]/#/--ignore=}" \
-      --ignore-glob="$STORAGE/*_on_ceph_test.py" ;;
-    go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
-    librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
-  esac
-}
-
-test_install() {
-  local system
-  for system in debian-{12,13,unstable}; do need_root "$system"; done
-  need_base_image
-  make_packages
-  SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/main/scenario/install_test.py -m long -k "not clone"
-}
-
-# scenarios_on SYSTEM PYTEST_ARG...: with that system's Docker and systemd, and the packaged program.
-scenarios_on() {
-  local work
-  make_packages
-  work=$(mktemp -d)  # Test hosts see only the temporary directory.
-  root_with_package "$1" "$work/root"
-  CLOUDULER_TEST_ROOT=$work/root SCENARIO_BINARY=$work/root/usr/bin/clouduler parallel_scenarios release "${@:2}"
-  rm -rf --one-file-system "$work"
-}
-
-test_docker() {
-  local folder=tests/containers/scenario
-  scenarios_on "$1" $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
-    $folder/network/data_path_test.py $folder/volumes/{existing_data,moving_data,mount_options}_test.py
-}
-
-# Unit tests of the stored formats, and an append, a kill and a read, under qemu-user.
-# qemu-user lacks Linux AIO, so the raft library's own storage cannot run there.
-test_arm64() {
-  local formats='Golden|Format|Codec|Crc|Wal|Object|Snapshot[A-Za-z]*Test|Batch|Record|Marker|History|StoredLog'
-  formats+='|ContainerLog|ProducerTable|Identity[A-Za-z]*Test|NodeFile|PeerFrame|RaftMessage|DockerJson'
-  UNIT_TESTS=$formats unit_tests arm64 'model|system' base streams containers
-  make_packages arm64
-  scenarios release tests/main/scenario/arm64_test.py -m long
-}
-
-# Sizes come from the environment, so that a failure can be repeated alone.
-long_part() {
-  case "$1" in
-    crashes)
-      CLOUDULER_KILLS=${CLOUDULER_KILLS:-300} CLOUDULER_POWER_CUTS=${CLOUDULER_POWER_CUTS:-200} \
-        parallel_scenarios release tests/streams/scenario/{node,cluster} -m "long or crashes" \
-        --ignore=$OTHER_STORES ;;
-    stores) need_other_stores; scenarios release $OTHER_STORES -m long ;;
-    kafka)
-      SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} parallel_scenarios release tests/streams/scenario/kafka -m "long and not suite" \
-        --ignore=$APPLICATIONS ;;
-    applications) need_kafka_applications; scenarios release $APPLICATIONS -m long ;;
-    go-suites | librdkafka) scenario_group release "$1" ;;
-    network)
-      need "${FIREWALL_PACKAGES[@]}"
-      SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long
-      ;;
-    volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/volumes -m long ;;
-    drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
-    storage-*) need_storage_root "${1#storage-}"; make_packages; scenarios release $STORAGE -m long -k "${1#storage-}" ;;
-    install) test_install ;;
-    clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
-    parity-debian-12) scenarios release $PARITY -m long ;;
-    parity-*) SCENARIO_WORKERS=1 scenarios_on "${1#parity-}" $PARITY -m long ;;
-    docker-*) test_docker "${1#docker-}" ;;
-    upgrade) need libraft2; need_release 0.2.0; scenarios release tests/containers/scenario/container_upgrade_test.py -m long ;;
-    arm64) test_arm64 ;;
-    fuzz) fuzzers 180 ;;
-    seeds-*) SIM_SEEDS=${SIM_SEEDS:-3000} SIM_CRASHES=${SIM_CRASHES:-500} unit_tests release 'model|sim' "${1#seeds-}" ;;
-    mutants-streams) mutants base streams ;;
-    mutants-containers) mutants containers ;;
-    sanitize-streams) unit_tests clang '[a-z]+' base streams ;;
-    sanitize-containers) unit_tests clang '[a-z]+' containers main ;;
-    asan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=1 scenario_group clang "${1#asan-}" ;;
-    tsan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=1 SCENARIO_NETWORK_THREADS=2 scenario_group tsan "${1#tsan-}" ;;
-  esac
-}
-
-# test_long [NAME]: a part, or all parts that start with `NAME-`.
-test_long() {
-  local name=${1:-} parts part
-  [ "$name" = sanitized ] && name='(sanitize|asan|tsan)'
-  mapfile -t parts < <(printf '%s\n' "${LONG_PARTS[@]}" | grep -E "^${name:-.*}(-|$)")
-  [ ${#parts[@]} != 0 ] || die "the long run has no part '$name'; use one of: ${LONG_PARTS[*]}"
-  for part in "${parts[@]}"; do long_part "$part"; done
-}
-
 # ---- commands ------------------------------------------------------------------------------------
 
 run_tests() {
+  local core
   PATH=$PATH:/usr/sbin:/sbin  # Only root has these by default, and the tests start servers from there.
   check_test_hosts
   case "${1:-all}" in
-    all)
+    all | quick)
       # Before the first compile: a package that upgrades a system header invalidates the compiler cache.
-      need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
-      configure_tests release
-      CORE_ONLY=1 MEANWHILE=compile_unit_tests parallel_scenarios release -m "core and not long"
-      finish_background "compiling the unit tests"
-      unit_tests release '[a-z]+' "${ALL_SERVICES[@]}" ;;
+      need "${BUILD_PACKAGES[@]}" "${GTEST_PACKAGES[@]}" "${SERVER_PACKAGES[@]}" curl
+      SIM_SEEDS=6 SIM_LARGE_SEEDS=1 SIM_CRASHES=6 unit_tests release 'model|sim' base streams containers
+      mapfile -t core < <(grep '^tests/' tests/core.txt)
+      PREPARE=need_core_tools parallel_scenarios release "${core[@]}" ;;
     remaining)
+      UNIT_TESTS="system|(model|sim)[.]($(random_suites))" unit_tests release all "${ALL_SERVICES[@]}"
       need_release
-      MEANWHILE=run_linters parallel_scenarios release -m "not core and not long"
+      SCENARIO_WORKERS=${SCENARIO_WORKERS:-5} MEANWHILE=run_linters \
+        parallel_scenarios release -m "not core and not variation and not long"
       finish_background "format, linters and tidy" ;;
     streams | containers)
       need_release
-      unit_tests release '[a-z]+' base "$1"
+      unit_tests release all base "$1"
       parallel_scenarios release "tests/$1" tests/main ;;
-    unit) unit_tests release '[a-z]+' "${ALL_SERVICES[@]}" ;;
-    quick)
-      SIM_SEEDS=10 SIM_CRASHES=10 unit_tests release '[a-z]+' "${ALL_SERVICES[@]}"
-      parallel_scenarios release -m quick ;;
+    unit) if [ $# = 1 ]; then unit_tests release all "${ALL_SERVICES[@]}"; else named_unit_tests "$2"; fi ;;
     scenario) shift; scenarios release "$@" ;;
-    conformance) shift; scenarios release -k conformance "$@" ;;
+    conformance) shift; PREPARE=need_core_tools scenarios release tests/streams/scenario/node/conformance_test.py "$@" ;;
     -*) scenarios release "$@" ;;
-    long)
-      if [ "${2:-}" = list ]; then printf '%s\n' "${LONG_PARTS[@]}"; return; fi
-      test_long "${2:-}" ;;
+    long) test_long "${2:-}" ;;
+    long-part) long_part "${2:-}" ;;  # For tools/long_run.py.
     mutants) shift; mutants "$@" ;;
     sanitize) test_long sanitize ;;
     fuzz) fuzzers 30 ;;

@@ -8,8 +8,6 @@ import pytest
 from conftest import ROOT
 from no_cloud_metadata import DISABLED, FULL_URI, METADATA_ENDPOINT, RELATIVE_URI, TOKEN_FILE, isolated
 
-pytestmark = [pytest.mark.core, pytest.mark.quick]
-
 
 def tracked(*patterns):
     names = subprocess.run(["git", "ls-files", *patterns], cwd=ROOT, capture_output=True, text=True, check=True).stdout.split()

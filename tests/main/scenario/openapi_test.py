@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 import jsonschema_rs
+import pytest
 import requests
 
 from conftest import BINARY, ROOT, free_port, wait_for
@@ -74,7 +75,6 @@ class Api:
                 self.check(f"GET {path}")
 
     def check_generated_requests(self, folder, excluded, examples):
-        assert not self.problems, "\n".join(self.problems)
         (folder / "schemathesis.toml").write_text(CONFIG)
         (folder / "openapi.json").write_text(self.text)
         print(self.run("env", "-C", folder, "no_proxy=*", SCHEMATHESIS, "run", "openapi.json", "--url", self.url, "--checks", CHECKS,
@@ -87,7 +87,8 @@ def test_the_api_reference_is_current():
     subprocess.run([sys.executable, ROOT / "tools/api_reference.py", BINARY, "--check"], check=True)
 
 
-def test_the_stream_admin_api_matches_its_document(new_node, tmp_path):
+@pytest.mark.parametrize("generates", [False, True], ids=["examples", "generated"])
+def test_the_stream_admin_api_matches_its_document(new_node, tmp_path, generates):
     kafka = f"127.0.0.1:{free_port()}"
     node = new_node(no_kafka=None, kafka_listen=kafka).start()
     requests.put(node.stream("s"), data="x", headers={"Stream-TTL": "1000"}, timeout=60).raise_for_status()
@@ -109,8 +110,10 @@ def test_the_stream_admin_api_matches_its_document(new_node, tmp_path):
         api.check(f"POST /admin/{route}", body)
     api.check("DELETE /admin/tokens/reader")
 
-    # The conformance suite covers the requests to one stream, whose live reads would block.
-    api.check_generated_requests(tmp_path, excluded=r"/v1/stream/\{name\}", examples=50)
+    assert not api.problems, "\n".join(api.problems)
+    if generates:
+        # The conformance suite covers the requests to one stream, whose live reads would block.
+        api.check_generated_requests(tmp_path, excluded=r"/v1/stream/\{name\}", examples=50)
     assert node.is_ready()
 
 
@@ -131,7 +134,8 @@ def check_stack_routes(api):
     api.check("DELETE /v1/stacks/shop")
 
 
-def test_the_container_api_matches_its_document(docker_network, tmp_path):
+@pytest.mark.parametrize("generates", [False, True], ids=["examples", "generated"])
+def test_the_container_api_matches_its_document(docker_network, tmp_path, generates):
     host = docker_network.host("a")
     host.run("ip", "route", "delete", "default")  # No generated value may lead to another machine.
     (tmp_path / "shared").mkdir()
@@ -161,6 +165,8 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path):
     for route in "finalize-upgrade", "rotate-keys":
         api.check(f"POST /v1/cluster/{route}", {})
 
-    # These routes connect to a host, or write to a directory, that the request names.
-    api.check_generated_requests(host.dir, excluded=r"^PUT /v1/(backup|volume-backups/repository|registries/)", examples=15)
+    assert not api.problems, "\n".join(api.problems)
+    if generates:
+        # These routes connect to a host, or write to a directory, that the request names.
+        api.check_generated_requests(host.dir, excluded=r"^PUT /v1/(backup|volume-backups/repository|registries/)", examples=15)
     assert node.daemon.poll() is None

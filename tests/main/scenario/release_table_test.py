@@ -43,6 +43,14 @@ def test_a_release_after_0_4_adds_at_most_one_level_per_service(levels):
         assert new in (old, old + 1), f"the {levels} of {later.version} end at {new}; all its new formats must share level {old + 1}"
 
 
+def test_the_simulations_start_from_every_released_level():
+    lists = re.findall(r"kReleased(\w+)Levels = .*{(.*)}", (ROOT / "sim/base/released_levels.h").read_text())
+    published = releases.RELEASES[1:-1]
+    assert {service: set(map(int, levels.split(","))) for service, levels in lists} == {
+        "Stream": {release.stream_levels[1] for release in published},
+        "Container": {release.container_levels[1] for release in published}}
+
+
 @pytest.mark.parametrize("release", releases.RELEASES, ids=lambda release: release.version)
 def test_the_upgrade_guide_lists_the_release(release):
     levels = [" to ".join(map(str, sorted(set(one)))) if one else "none" for one in (release.stream_levels, release.container_levels)]

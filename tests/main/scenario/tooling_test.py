@@ -1,11 +1,10 @@
-"""The checks on the repository itself notice what they are meant to: tiers, quarantine, layout rules and linters."""
+"""The checks on the repository itself notice what they are meant to: quarantine, layout rules and linters."""
 import subprocess
 import sys
 from pathlib import Path
 from unittest import mock
 
 import pytest
-import tiers
 from conftest import ROOT, need_test_hosts
 
 sys.path.append(str(ROOT / "tools"))
@@ -35,12 +34,7 @@ def run_flaky(pytester, quarantine, message, *flags):
     pytester.makeini(f"[pytest]\npythonpath = {ROOT}/tests/base/scenario")
     (pytester.mkdir("tests") / "quarantine.toml").write_text(quarantine)
     pytester.makepyfile(once_test=FAILS_ONCE.format(message=message))
-    return pytester.runpytest_subprocess("-p", "quarantine", *flags, timeout=120)
-
-
-def test_every_claim_has_a_scenario():
-    with_scenario = {claim for claim, tests in tiers.claim_tests().items() if any(".py::" in test for test in tests)}
-    assert with_scenario == {f"S{number:02}" for number in range(1, 41)} | {f"C{number:02}" for number in range(1, 21)}
+    return pytester.runpytest_subprocess("--disable-plugin-autoload", "-p", "rerunfailures", "-p", "quarantine", *flags, timeout=120)
 
 
 def test_a_quarantined_scenario_is_retried_after_its_known_failure(pytester):
@@ -248,6 +242,7 @@ def test_the_summary_names_the_steps_that_failed(tmp_path):
         say() { :; }
         why_no_test_hosts() { :; }
         need_release() { :; }
+        unit_tests() { :; }
         run_linters() { echo a finding; return 1; }
         parallel_scenarios() { start_background "$MEANWHILE"; tally 7 1 1 scenarios; }
         run_tests remaining"""

@@ -124,7 +124,7 @@ def run(folder, *words, status=0, stdin=""):
 
 
 def docker_config(folder, *flags, stdin=""):
-    assert COMPOSE.exists(), "docker-compose is missing; `./dev test` installs it"
+    assert COMPOSE.exists(), "docker-compose is missing; `./dev test scenario` installs it"
     config = json.loads(run(folder, COMPOSE, *flags, "config", "--format", "json", stdin=stdin).stdout)
     for service in config["services"].values():
         service.pop("profiles", None)

@@ -8,6 +8,7 @@ import pathlib
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 
@@ -219,6 +220,9 @@ class DockerHost:
         def answers():
             if self.dockerd.poll() is not None:
                 pytest.fail(f"dockerd ended on {self.name}:\n{(self.dir / 'dockerd.log').read_text()[-4000:]}")
+            with socket.socket(socket.AF_UNIX) as probe:  # Much cheaper than a run of the client.
+                if probe.connect_ex(str(self.socket)) != 0:
+                    return False
             return subprocess.run(["docker", "-H", f"unix://{self.socket}", "version"], capture_output=True).returncode == 0
         wait_for(f"dockerd on {self.name}", answers, PATIENCE_SEC)
         if not self.docker("images", "-q", IMAGE):

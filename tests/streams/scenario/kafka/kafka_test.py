@@ -46,8 +46,7 @@ def consume(servers, topic, count, partitions=1, patience_sec=60):
     messages = []
 
     def poll():
-        message = consumer.poll(0.5)
-        if message is not None and message.error() is None:
+        while len(messages) < count and (message := consumer.poll(0.5)) is not None and message.error() is None:
             messages.append(message)
         return len(messages) >= count
     wait_for(f"{count} messages of {topic}", poll, patience_sec)
@@ -96,7 +95,6 @@ def test_streams_are_topics_and_topics_are_streams(new_kafka_node):
     assert requests.head(node.stream("bytes/0")).status_code == 404
 
 
-@pytest.mark.quick
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 def test_members_of_a_group_share_its_partitions_and_go_on_where_it_was(new_kafka_node, protocol):
     node = new_kafka_node().start()

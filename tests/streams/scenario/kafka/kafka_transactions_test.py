@@ -42,7 +42,6 @@ def read(servers, topic, isolation="read_committed", partitions=1):
     return values
 
 
-@pytest.mark.quick
 def test_readers_see_transactions_whole_or_not_at_all(new_kafka_node):  # noqa: F811
     node = new_kafka_node().start()
     make_topic(node.kafka, "t")

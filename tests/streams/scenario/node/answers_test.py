@@ -3,13 +3,11 @@
 What needs a broken store (429, 500, 507 ...) is in tests/streams/http/serve_status_test.cc."""
 import socket
 
-import pytest
 import requests
 
 from connections_test import LIVE, connect, streams
 from conftest import wait_for
 
-pytestmark = pytest.mark.quick
 JSON = "Content-Type: application/json\r\n"
 TEXT = "Content-Type: text/plain\r\n"
 ELSEWHERE = "Origin: http://evil.example\r\n"

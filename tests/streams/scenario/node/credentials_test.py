@@ -77,7 +77,6 @@ def app(unstarted):
     return unstarted
 
 
-@pytest.mark.core
 @pytest.mark.parametrize("kind", ["jwt", "stored"])
 def test_an_exact_grant_covers_one_stream(app, kind):
     token = (app.key.sign("read=chat/1", "append:chat/10") if kind == "jwt" else
@@ -96,7 +95,6 @@ def test_all_supported_algorithms_are_verified(unstarted, tmp_path):
         assert unstarted.status("PUT", f"chat/{key.name}", key.sign("manage:chat/")) == 201, key.name
 
 
-@pytest.mark.core
 def test_an_unacceptable_jwt_gets_401_with_the_reason(app, tmp_path):
     sign, grant = app.key.sign, "read:chat/"
     header, _, signature = sign("read=chat/10").split(".")
@@ -137,7 +135,6 @@ def test_the_widest_jwt_reaches_neither_the_admin_api_nor_internal_streams(unsta
     assert b"viewer" in app.token("ls")
 
 
-@pytest.mark.core
 def test_only_a_read_only_jwt_may_be_in_the_url(app):
     reader, writer = app.key.sign("read=chat/1"), app.key.sign("manage:chat/")
     stored = app.token("create", "a", "--grant", "read:").decode().strip()

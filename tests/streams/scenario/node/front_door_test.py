@@ -99,7 +99,6 @@ def test_an_operator_may_limit_an_answer(new_node):
 
 
 # @durable-streams/y-durable-streams adds one to the second half, which counts bytes in the reference server.
-@pytest.mark.quick
 def test_an_offset_survives_arithmetic(node):
     node.cli("stream", "create", "doc")
     for line in (b"one\n", b"two\n", b"three\n"):
@@ -114,7 +113,6 @@ def test_an_offset_survives_arithmetic(node):
     assert requests.get(node.stream("doc"), params={"offset": earlier_build}, timeout=30).content == b"four\n"
 
 
-@pytest.mark.quick
 def test_a_stream_is_there_below_every_prefix(new_node):
     node = new_node(stream_prefix="/")
     node.flags["stream_prefix"] = "/,/v1/streams/"
@@ -135,7 +133,6 @@ def events_of(answer):
     return found
 
 
-@pytest.mark.quick
 def test_a_browser_that_comes_again_gets_each_event_once_and_stops_at_the_end(new_node):
     node = new_node(sse_max_duration_sec=0.2).start()
     node.cli("stream", "create", "news")
@@ -173,7 +170,6 @@ def test_a_stream_with_a_ttl_outlives_it_while_somebody_waits_for_news(new_node,
     wait_for("the end of what nobody reads any more", lambda: not is_there("news"))
 
 
-@pytest.mark.quick
 def test_an_event_stream_is_never_silent_for_long(new_node):
     node = new_node(sse_max_duration_sec=600, sse_heartbeat_sec=0.1).start()
     node.cli("stream", "create", "news")
@@ -182,7 +178,6 @@ def test_an_event_stream_is_never_silent_for_long(new_node):
         assert [next(comments) for _ in range(3)] == [b":"] * 3
 
 
-@pytest.mark.quick
 def test_a_body_that_nobody_wants_is_not_sent(node):
     with connect(node) as client:
         client.sendall(b"POST /v1/stream/none HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\n"
@@ -194,7 +189,6 @@ def test_a_body_that_nobody_wants_is_not_sent(node):
     assert "traceparent" in preflight.headers["Access-Control-Allow-Headers"]
 
 
-@pytest.mark.quick
 def test_json_is_kept_byte_for_byte_but_for_white_space(node):
     headers = {"Content-Type": "application/json"}
     exact = b'{"b":1.00,"a":12345678901234567890,"s":"\\u00e9 \\/"}'

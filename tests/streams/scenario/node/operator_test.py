@@ -10,7 +10,6 @@ import stat
 import subprocess
 import threading
 
-import pytest
 import requests
 from confluent_kafka import Consumer, Producer, TopicPartition
 from prometheus_client.parser import text_string_to_metric_families
@@ -30,7 +29,6 @@ def prepared(node, what):
 # ---- terminals -----------------------------------------------------------------------------------
 
 
-@pytest.mark.quick
 def test_a_terminal_that_closes_stops_the_node_cleanly(new_node):
     node = prepared(new_node(), lambda: signal.signal(signal.SIGHUP, signal.SIG_DFL)).start()
     node.cli("stream", "create", "notes")
@@ -52,7 +50,6 @@ def test_a_node_that_was_started_with_nohup_goes_on_without_a_terminal(new_node)
 # ---- other users of the machine ------------------------------------------------------------------
 
 
-@pytest.mark.quick
 def test_others_on_the_machine_can_read_nothing_whatever_the_umask(new_node):
     node = prepared(new_node(upload_interval_sec=0.05), lambda: os.umask(0)).start()
     node.cli("stream", "create", "notes")
@@ -108,7 +105,6 @@ def always_503(**headers):
             server.shutdown()
 
 
-@pytest.mark.quick
 def test_a_node_that_says_503_makes_place_for_the_next_one(node):
     with always_503() as (url, asked):
         def cli(*words, **how):

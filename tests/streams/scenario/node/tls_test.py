@@ -28,7 +28,6 @@ def secure_node(new_node, tmp_path):
     return node.start()
 
 
-@pytest.mark.quick
 def test_streams_are_served_over_tls(secure_node):
     url = secure_node.secure + "a"
     by = {"headers": TYPE, "verify": secure_node.ca}

@@ -50,7 +50,6 @@ def guarded(new_node, tmp_path):
     return Guarded(node.start(), certificate)
 
 
-@pytest.mark.quick
 def test_each_token_may_do_what_it_grants(guarded):
     owner = guarded.token("owner", "manage:orders/")
     reader = guarded.token("reader", "read:orders/")
