@@ -48,6 +48,15 @@ void draw_faults(core::Random& random, RunOptions& run) {
   if (random.chance(40)) run.lost_answers = random.below(10);
 }
 
+/// The time for erasing and merging all live bytes once. A sweep erases one full object, and merges
+/// half of one.
+core::Time rate_limited_time(const stream::View& view, const drivers::EngineOptions& engine) {
+  std::uint64_t live = 0;
+  for (const auto& [id, row] : view.objects) live += row.live;
+  const std::uint64_t sweeps = live / engine.object_bytes + live / (engine.object_bytes / 2);
+  return engine.sweep_interval * static_cast<std::int64_t>(sweeps);
+}
+
 }  // namespace
 
 RunOptions RunOptions::draw(std::uint64_t seed) {
@@ -254,12 +263,19 @@ void StreamRun::settle() {
 
 /// Nothing is left to do, and nothing is written any more: compaction too comes to an end.
 bool StreamRun::wait_for_rest() {
-  const core::Time end =
-      world_.now() + seconds(120) + erasure_time(*node_.proposer()->view(), node_.options().engine);
+  const drivers::EngineOptions& engine = node_.options().engine;
+  core::Time end = world_.now() + seconds(120);
+  const core::Time latest = end + rate_limited_time(*node_.proposer()->view(), engine);
+  std::uint64_t rewrites = node_.engine()->context().stats.compactions;
   std::uint64_t puts = 0;
   core::Time since = world_.now();
   while (world_.now() < end && history_.broken().empty()) {
     world_.run_for(milliseconds(100));
+    // Only a sweep that rewrites an object can have reached a rate limit.
+    if (node_.is_up() && node_.engine()->context().stats.compactions != rewrites) {
+      rewrites = node_.engine()->context().stats.compactions;
+      end = std::min(latest, end + engine.sweep_interval);
+    }
     // Heartbeats never end, and they are archived before each snapshot of the command log.
     const std::uint64_t now_puts = store_.counters().puts - store_.counters().archive_puts;
     if (std::exchange(puts, now_puts) != now_puts) since = world_.now();

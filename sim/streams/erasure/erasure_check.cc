@@ -24,25 +24,13 @@ bool has_record_before(std::string_view batches, core::Offset end) {
   return is_found;
 }
 
-bool erases_soon(const stream::View& view, const drivers::EngineOptions& engine) {
-  return view.nodes.cluster.supports(stream::feature::kErasure) &&
-         engine.erase_within < std::chrono::minutes(1);
-}
-
 }  // namespace
-
-core::Time erasure_time(const stream::View& view, const drivers::EngineOptions& engine) {
-  const bool is_due = view.erasure.has_removals || view.erasure.is_running();
-  if (!is_due || !erases_soon(view, engine)) return {};
-  std::uint64_t live = 0;
-  for (const auto& [id, row] : view.objects) live += row.live;
-  // Each sweep rewrites the bytes of one full object.
-  return engine.sweep_interval * static_cast<std::int64_t>(live / engine.object_bytes);
-}
 
 std::string find_unerased(const stream::View& view, const SimStore& store,
                           const drivers::EngineOptions& engine) {
-  if (!erases_soon(view, engine)) return {};
+  const bool erases = view.nodes.cluster.supports(stream::feature::kErasure) &&
+                      engine.erase_within < std::chrono::minutes(1);
+  if (!erases) return {};
   if (view.erasure.has_removals || view.erasure.is_running()) return "an erasure is pending";
   for (const auto& [id, row] : view.objects) {
     const stream::DataObject object{view.nodes.cluster.identity, row.life, id};

@@ -13,8 +13,4 @@ namespace sim {
 std::string find_unerased(const stream::View& view, const SimStore& store,
                           const drivers::EngineOptions& engine);
 
-/// The time that the rate limit of erasures allows for rewriting all objects of the view. Zero if
-/// no erasure is due within the time of a simulation.
-core::Time erasure_time(const stream::View& view, const drivers::EngineOptions& engine);
-
 }  // namespace sim
