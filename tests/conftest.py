@@ -40,8 +40,8 @@ def need_test_hosts():
 
 
 def seed_of(variable):
-    """The seed that the environment sets, or else a fixed one. The long parts derive CLOUDULER_SEED from the commit."""
-    return int(os.environ.get(variable) or os.environ.get("CLOUDULER_SEED") or 1)
+    """The seed that the environment sets, or else a fixed one. The long parts derive SCENARIO_SEED from the commit."""
+    return int(os.environ.get(variable) or os.environ.get("SCENARIO_SEED") or 1)
 
 
 _given_out = set()

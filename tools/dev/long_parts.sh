@@ -109,7 +109,7 @@ test_arm64() {
 
 # Sizes come from the environment, so that a failure can be repeated alone.
 long_part() {
-  export CLOUDULER_SEED=${CLOUDULER_SEED:-$((16#$(git rev-parse --short=7 HEAD)))}
+  export SCENARIO_SEED=${SCENARIO_SEED:-$((16#$(git rev-parse --short=7 HEAD)))}
   case "$1" in
     variations) need_release; parallel_scenarios release -m "variation and not long" ;;
     crashes)

@@ -39,6 +39,7 @@ need_linters() {
 }
 
 # need_release [VERSION]: may compile that release, which must not happen while scenarios run.
+# shellcheck disable=SC2120  # long_parts.sh passes a version.
 need_release() {
   need python3 git
   python3 tools/releases.py "$@" >/dev/null || tally 0 0 1 "the binary of an earlier release"
