@@ -179,6 +179,7 @@ run_tests() {
       mapfile -t core < <(grep '^tests/' tests/core.txt)
       PREPARE=need_core_tools parallel_scenarios release "${core[@]}" ;;
     remaining)
+      need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
       UNIT_TESTS="system|(model|sim)[.]($(random_suites))" unit_tests release all "${ALL_SERVICES[@]}"
       need_release
       SCENARIO_WORKERS=${SCENARIO_WORKERS:-5} MEANWHILE=run_linters \
