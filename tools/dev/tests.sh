@@ -98,7 +98,7 @@ unit_tests() {
   if [ "$kinds" = all ]; then targets=("${@/%/_tests}") kinds='model|sim|system|fuzz'; fi
   if [[ $kinds = *system* ]]; then need "${SERVER_PACKAGES[@]}"; need_versitygw; fi
   if ! compile_tests "$preset" "${targets[@]}"; then tally 0 0 1 "$what do not compile"; return; fi
-  record_time "preparing the $what"
+  record_time "preparing $what"
   ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
     --output-junit "$report" -R "^($(IFS='|'; echo "$*"))[._](${UNIT_TESTS:-$kinds})" >"$report.log" 2>&1 || code=$?
   grep -vE '^ +Start +[0-9]+:|(Passed|Skipped) +[0-9.]+ sec$' "$report.log" || true
