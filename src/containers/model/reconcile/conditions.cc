@@ -6,6 +6,7 @@
 
 #include "containers/model/apply/generation.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/state/run_status.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -37,9 +38,7 @@ bool is_met(const State& cluster, const InstanceRow& row, AwaitUntil until) {
   if (is_completed(row)) return until != AwaitUntil::healthy;
   const RunState state = row.seen.state;
   switch (until) {
-    case AwaitUntil::started:
-      return state == RunState::starting || state == RunState::running ||
-             state == RunState::unhealthy;
+    case AwaitUntil::started: return has_running_container(row.seen);
     case AwaitUntil::healthy: return state == RunState::running && is_health_known(cluster, row);
     case AwaitUntil::completed: return false;
   }

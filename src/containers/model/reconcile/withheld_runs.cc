@@ -3,16 +3,9 @@
 #include <algorithm>
 
 #include "containers/model/apply/generation.h"
+#include "containers/model/state/run_status.h"
 
 namespace container {
-namespace {
-
-bool reports_a_container(const Seen& seen) {
-  return seen.state == RunState::starting || seen.state == RunState::running ||
-         seen.state == RunState::unhealthy;
-}
-
-}  // namespace
 
 std::set<Run> find_withheld_runs(const State& state, core::NodeId self,
                                  const std::vector<Found>* found) {
@@ -28,7 +21,7 @@ std::set<Run> find_withheld_runs(const State& state, core::NodeId self,
     if (!row.addresses.empty() && !(trusts_reports && is_reported)) withheld.insert(run);
   };
   for (const auto& [key, row] : state.instances) {
-    add({key, row.epoch}, row, reports_a_container(row.seen));
+    add({key, row.epoch}, row, has_running_container(row.seen));
   }
   for (const auto& [run, row] : state.leaving) add(run, row, row.is_serving);
   if (found == nullptr) return withheld;

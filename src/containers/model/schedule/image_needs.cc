@@ -6,6 +6,7 @@
 
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/state/run_status.h"
 
 namespace container {
 namespace {
@@ -21,10 +22,7 @@ std::map<std::string, std::set<core::NodeId>> hosts_of(const State& state,
   for (auto at = state.instances.lower_bound({stack, "", 0});
        at != state.instances.end() && at->first.stack == stack; ++at) {
     const InstanceRow& row = at->second;
-    const bool is_running = row.seen.state == RunState::starting ||
-                            row.seen.state == RunState::running ||
-                            row.seen.state == RunState::unhealthy;
-    if (!is_running) continue;
+    if (!has_running_container(row.seen)) continue;
     const NodeRow& node = state.nodes.at(row.node);
     if (node.is_reachable && node.facts.has_engine) hosts[at->first.service].insert(row.node);
   }

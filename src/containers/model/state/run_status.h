@@ -21,6 +21,12 @@ inline constexpr const char* kNotStableYet = "it has just started";
 /// The limit of start_failures(). Later failures do not add entries to the command log.
 inline constexpr std::uint32_t kMaxStartFailures = 16;
 
+/// Whether the node reports a running container, whatever its health.
+inline bool has_running_container(const Seen& seen) {
+  return seen.state == RunState::starting || seen.state == RunState::running ||
+         seen.state == RunState::unhealthy;
+}
+
 /// Whether the node has confirmed that the container ran for kStablePeriod. Nodes of earlier
 /// releases report every running container as stable.
 inline bool is_stable(const Seen& seen) {

@@ -8,6 +8,7 @@
 #include "containers/model/rollout/dependents.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/updates.h"
+#include "containers/model/state/run_status.h"
 
 namespace drivers {
 namespace {
@@ -24,12 +25,9 @@ bool exclude(const std::vector<Claim>& left, const std::vector<Claim>& right) {
 }  // namespace
 
 bool is_unknown(const container::State& state, const container::InstanceRow& row) {
-  using container::RunState;
-  const RunState seen = row.seen.state;
-  const bool was_up =
-      seen == RunState::starting || seen == RunState::running || seen == RunState::unhealthy;
   const auto node = state.nodes.find(row.node);
-  return was_up && node != state.nodes.end() && !node->second.facts.has_engine;
+  return has_running_container(row.seen) && node != state.nodes.end() &&
+         !node->second.facts.has_engine;
 }
 
 /// When the old copy that it waits for must have stopped, as the leader counts it (rule Q26).
