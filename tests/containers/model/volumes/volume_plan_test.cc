@@ -157,6 +157,25 @@ TEST_F(VolumePlanTest, ARowWinsOverTheDefaultDriveInBothDirections) {
   EXPECT_EQ(mounted(), kOnDrive);
 }
 
+TEST_F(VolumePlanTest, ANewNamedVolumeKeepsTheDataAtItsDefaultDrivePath) {
+  deploy(with_volume(kOnDrive));
+  start("shop.db.1", 2);
+  EXPECT_THAT(deploy(with_volume(kLocal)), ElementsAre("kept drive:shared/shop/db"));
+}
+
+TEST_F(VolumePlanTest, ANamedVolumeWithItsOwnDataIgnoresItsDefaultDrivePath) {
+  StackSpec both = with_volume(kLocal);
+  both.services.merge(with_volume(kOnDrive, "old").services);
+  deploy(both);
+  start("shop.db.1", 2);
+  start("shop.old.1", 1);
+  deploy(with_volume(kLocal));
+  EXPECT_EQ(mounted(), kLocal);
+  remove_stack();
+  deploy(with_volume(kLocal));
+  EXPECT_EQ(mounted(), kLocal);
+}
+
 TEST_F(VolumePlanTest, NamingAnotherVolumeLeavesTheOldOneBehind) {
   deploy(with_volume(kLocal));
   start("shop.db.1", 2);
