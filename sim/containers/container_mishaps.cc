@@ -32,7 +32,7 @@ ContainerRunOptions ContainerRunOptions::draw(std::uint64_t seed) {
   if (random.chance(30)) run.lost_messages = random.below(10);
   if (random.chance(30)) run.lost_engine_answers = random.below(5);
   run.has_emergencies = random.chance(40);
-  (void)random.chance(30);  // Keeps the histories of the seeds that comments name.
+  (void)random.chance(30);  // Without this draw, every seed would get other options below.
   run.format_level = starting_level(seed, kReleasedContainerLevels, container::kOldestFormat,
                                     container::kNewestFormat);
   run.has_network = random.chance(85);

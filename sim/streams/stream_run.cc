@@ -263,6 +263,7 @@ void StreamRun::settle() {
 
 /// Nothing is left to do, and nothing is written any more: compaction too comes to an end.
 bool StreamRun::wait_for_rest() {
+  if (!wait([this] { return node_.is_up(); }, seconds(30), "a start")) return false;
   const drivers::EngineOptions& engine = node_.options().engine;
   core::Time end = world_.now() + seconds(120);
   const core::Time latest = end + rate_limited_time(*node_.proposer()->view(), engine);

@@ -21,7 +21,7 @@ class RollingUpgrade {
   /// Ignores a node that already has this build.
   void add(StreamNode& node);
 
-  /// Begins at a random time of the next `period`. Call it once.
+  /// Takes a step at a random time of the next `period`, and then continues by itself.
   void start_within(core::Time period);
 
   /// Also true if there was nothing to upgrade.
