@@ -48,6 +48,15 @@ join() {
   done
 }
 
+# All hosts share one group. With the default weight, they would together get as much CPU time as one PostgreSQL
+# session of another test, and their raft members would miss heartbeats.
+raise_cpu_weight() {
+  for group in $(hierarchies); do
+    if [ -e "$group/clouduler-test/cpu.shares" ]; then echo 4096 >"$group/clouduler-test/cpu.shares"; fi
+    if [ -e "$group/clouduler-test/cpu.weight" ]; then echo 400 >"$group/clouduler-test/cpu.weight"; fi
+  done
+}
+
 # What runs left that were killed themselves. Younger ones may belong to a host that is just booting.
 remove_old_groups() {
   for group in $(hierarchies); do
@@ -139,6 +148,7 @@ case $command in
   boot)
     remove_old_groups
     join "$name/boot"
+    raise_cpu_weight
     exec unshare --pid --mount --net --uts --ipc --fork --kill-child --mount-proc "$0" first "$name" "$@"
     ;;
   first)

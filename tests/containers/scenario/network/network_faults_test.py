@@ -156,6 +156,7 @@ def test_the_daemon_repairs_its_configuration(cluster, damage):
     finally:
         node.daemon.send_signal(signal.SIGCONT)
     wait_for("the router's namespace", lambda: "clouduler" in node.host.run("ip", "netns"))
+    wait_for("the router's interface", hardware_address)  # Until then, requests can still pass through a deleted namespace.
     wait_for("the repair", works)
     assert hardware_address() == known_to_containers
 

@@ -4,6 +4,7 @@ import contextlib
 import json
 import signal
 import subprocess
+import time
 
 import pytest
 import requests
@@ -12,6 +13,7 @@ from conftest import BINARY, wait_for
 from docker_host import IMAGE
 
 PATIENCE_SEC = 90  # For what takes seconds on a machine that has nothing else to do.
+ELECTION_SEC = 5
 FAST = {"probe_interval": "500ms", "fence_timeout": "3s", "node_timeout": "6s", "stop_grace": "1s"}
 
 # Appends who it is, a number and the machine's clock, which all hosts of a test share. Deaf to SIGTERM, as the first
@@ -133,14 +135,20 @@ class ContainerNode:
         return answer.json()
 
     def put(self, path, body, status=200):
-        answer = requests.put(self.url + path, json=body, timeout=20)
-        assert answer.status_code == status, f"{path}: {answer.text}"
-        return answer.json()
+        return self.change("PUT", path, body, status)
 
     def post(self, path, body, status=200):
-        answer = requests.post(self.url + path, json=body, timeout=20)
-        assert answer.status_code == status, f"{path}: {answer.text}"
-        return answer.json()
+        return self.change("POST", path, body, status)
+
+    def change(self, method, path, body, status):
+        """A stall of half a second causes an election, during which the API changes nothing and tells clients to retry."""
+        deadline = time.monotonic() + ELECTION_SEC
+        while True:
+            answer = requests.request(method, self.url + path, json=body, timeout=20)
+            if answer.status_code == status:
+                return answer.json()
+            assert "knows of no leader" in answer.text and time.monotonic() < deadline, f"{path}: {answer.text}"
+            time.sleep(0.1)
 
     def node(self, name):
         return self.get(f"/v1/nodes/{name}")
