@@ -13,8 +13,9 @@ from pathlib import Path
 from repository import ROOT
 
 # A run with one of these variables may cover only some of a part.
-SIZE_VARIABLES = ("SIM_SEED", "SIM_SEEDS", "SIM_LARGE_SEEDS", "SIM_CRASHES", "SIM_STEP", "SIM_STRIDE", "UNIT_TESTS", "PYTEST_ADDOPTS",
-                  "CLOUDULER_FUZZ_SEC", "CLOUDULER_KILLS", "CLOUDULER_POWER_CUTS", "CLOUDULER_HISTORY_SEEDS", "CLOUDULER_PARITY")
+SIZE_VARIABLES = ("SIM_SEED", "SIM_FIRST", "SIM_SEEDS", "SIM_LARGE_SEEDS", "SIM_CRASHES", "SIM_STEP", "SIM_STRIDE", "UNIT_TESTS",
+                  "PYTEST_ADDOPTS", "CLOUDULER_FUZZ_SEC", "CLOUDULER_KILLS", "CLOUDULER_POWER_CUTS", "CLOUDULER_HISTORY_SEEDS",
+                  "CLOUDULER_PARITY")
 ALIASES = {"sanitized": ("sanitize", "asan", "tsan")}
 
 

@@ -54,8 +54,9 @@ CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drive
 STORAGE=tests/containers/scenario/storage  # Only the parts `storage-*` make its roots.
 PARITY=tests/containers/scenario/parity
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
-LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers} mutants-{streams,containers}
-  network drives storage-debian-{12,13} volumes install clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
+LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-streams-{1..4} seeds-containers
+  mutants-{streams,containers} network drives storage-debian-{12,13} volumes install clone-debian-{12,13}
+  docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
@@ -107,6 +108,12 @@ test_arm64() {
   scenarios release tests/main/scenario/arm64_test.py -m long
 }
 
+# many_seeds SERVICE COUNT N: the Nth range of COUNT seeds. Crashes at single steps have no seed, so the first range runs them.
+many_seeds() {
+  SIM_FIRST=${SIM_FIRST:-$(($2 * ($3 - 1) + 1))} SIM_SEEDS=${SIM_SEEDS:-$2} SIM_CRASHES=${SIM_CRASHES:-$(($3 == 1 ? 500 : 6))} \
+    UNIT_TESTS=${UNIT_TESTS:-"(model|sim)[.]($(random_suites))"} unit_tests release 'model|sim' "$1"
+}
+
 # Sizes come from the environment, so that a failure can be repeated alone.
 long_part() {
   export SCENARIO_SEED=${SCENARIO_SEED:-$((16#$(git rev-parse --short=7 HEAD)))}
@@ -141,7 +148,8 @@ long_part() {
       scenarios release -m long -k "container_upgrade_test or mixed_stream_releases or mixed_container_releases" ;;
     arm64) test_arm64 ;;
     fuzz) fuzzers 180 ;;
-    seeds-*) SIM_SEEDS=${SIM_SEEDS:-3000} SIM_CRASHES=${SIM_CRASHES:-500} unit_tests release 'model|sim' "${1#seeds-}" ;;
+    seeds-streams-*) many_seeds streams 750 "${1##*-}" ;;
+    seeds-containers) many_seeds containers 3000 1 ;;
     mutants-streams) mutants base streams ;;
     mutants-containers) mutants containers ;;
     sanitize-streams) unit_tests clang all base streams ;;
