@@ -77,14 +77,17 @@ def stands_still(pid):
 
 def wait_for(what, condition, patience_sec=PATIENCE_SEC):
     """Polls until condition() is truthy and returns its value; fails naming `what`."""
-    deadline = time.monotonic() + patience_sec
+    began = time.monotonic()
+    # The conditions of container tests often start a process. Those of stream tests often consume records.
+    max_pause_sec = 0.15 if os.environ.get("PYTEST_CURRENT_TEST", "").startswith("tests/containers/") else 0.02
     while True:
         value = condition()
         if value:
             return value
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - began
+        if waited > patience_sec:
             pytest.fail(f"waited {patience_sec} s in vain for {what}")
-        time.sleep(0.02)
+        time.sleep(min(max_pause_sec, 0.02 + waited / 10))
 
 
 def complete_lines(file):

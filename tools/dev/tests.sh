@@ -182,8 +182,9 @@ run_tests() {
       need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
       UNIT_TESTS="system|(model|sim)[.]($(random_suites))" unit_tests release all "${ALL_SERVICES[@]}"
       need_release
+      # A worker takes whole files, so that the cluster of a file starts only once.
       SCENARIO_WORKERS=${SCENARIO_WORKERS:-5} MEANWHILE=run_linters \
-        parallel_scenarios release -m "not core and not variation and not long"
+        parallel_scenarios release --dist loadfile --no-loadscope-reorder -m "not core and not variation and not long"
       finish_background "format, linters and tidy" ;;
     streams | containers)
       need_release

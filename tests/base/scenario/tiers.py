@@ -1,4 +1,4 @@
-"""A pytest plugin that marks which scenarios belong to which test command (docs/internals/testing.md)."""
+"""A pytest plugin that decides which scenarios belong to which test command, and in which order (docs/internals/testing.md)."""
 import pathlib
 
 import pytest
@@ -16,8 +16,18 @@ def listed(mark):
     return {line for line in LISTS[mark].read_text().splitlines() if line.startswith("tests/")}
 
 
+def alternate_services(items):
+    """Spreads the files with Docker hosts over the run, so that few clusters run at once. The short stream files come last."""
+    files = list(dict.fromkeys(item.path for item in items))
+    streams = [file for file in files if file.is_relative_to(ROOT / "tests/streams")]
+    others = [file for file in files if file not in streams]
+    position = {file: share * index / len(group) for group, share in ((streams, 1), (others, 0.8)) for index, file in enumerate(group)}
+    items.sort(key=lambda item: position[item.path])
+
+
 @pytest.hookimpl(tryfirst=True)  # Before `-m` selects.
 def pytest_collection_modifyitems(items):
+    alternate_services(items)
     lists = {mark: listed(mark) for mark in LISTS}
     for item in items:
         names = {item.nodeid, item.nodeid.partition("[")[0], item.nodeid.partition("::")[0]}

@@ -37,12 +37,12 @@ def report(title, project, record, faults):
     return [f"{project.name} on {title}: {fault}" for fault in faults]
 
 
-def check_projects(projects):
+def check_projects(projects, clusters):
     assert projects
     exceptions, images = read_exceptions(), {"app"}.union(*(one.images for one in projects))
     title, judged = run_all(projects, compose_platform(images))
     faults = [line for one, record in judged.items() for line in report(title, one, record, check_judge(record))]
-    for nodes in ("a", "abc"):
+    for nodes in clusters:
         title, records = run_all(projects, cluster_platform(images, nodes))
         for one, record in records.items():
             faults += report(title, one, record, compare(judged[one], record, exceptions, one.warnings))
@@ -58,14 +58,14 @@ def assert_spread(records):
 
 
 def test_the_main_projects_behave_as_under_docker_compose():
-    assert_spread(check_projects([one for one in PROJECTS if one.ci]))
+    assert_spread(check_projects([one for one in PROJECTS if one.ci], ["abc"]))
 
 
 @pytest.mark.long
 @pytest.mark.timeout(1800)
 def test_all_projects_behave_as_under_docker_compose():
     selected = [one for one in PROJECTS if re.search(os.environ.get("CLOUDULER_PARITY", ""), one.name)]
-    records = check_projects(selected)
+    records = check_projects(selected, ["a", "abc"])
     if selected == PROJECTS:
         assert_spread(records)
         observed = {one.differs.row for record in records.values() for one in record.observations if one.differs}

@@ -58,7 +58,8 @@ class PostgresServer:
         with (self.dir / "log").open("ab") as log:
             self.process = subprocess.Popen(as_its_user(words), cwd="/", stdout=log, stderr=log)
         ready = [str(PROGRAMS / "pg_isready"), "-q", "-h", "127.0.0.1", "-p", str(self.port)]
-        wait_for("PostgreSQL to start", lambda: subprocess.run(ready).returncode == 0)
+        wait_for("PostgreSQL to start", lambda: self.process.poll() is not None or subprocess.run(ready).returncode == 0)
+        assert self.process.poll() is None, (self.dir / "log").read_text()[-2000:]
         return self
 
     def stop(self, number=signal.SIGINT):
