@@ -40,6 +40,11 @@ def cluster(tmp_path_factory):
         yield cluster
 
 
+def with_anonymous_volume_first(printed):
+    """The reasons of a refusal are sorted by volume name, and Docker gives an anonymous volume a random name."""
+    return re.sub(r"(would be refused: )(.*\n)(volume [0-9a-f]{64} .*\n)", r"\1\3\2", printed)
+
+
 class Project:
     """A project's directory on the node b. The page's examples name the project in place of a host."""
 
@@ -61,7 +66,7 @@ class Project:
     def follow(self, steps):
         for step in steps:
             printed = self.shell(step.commands, fails="would be refused" in (step.expected or ""))
-            step.check(printed)
+            step.check(with_anonymous_volume_first(printed))
             assert "volume rm" not in printed, "all volumes are in use"
 
     def in_web(self, script):
