@@ -60,7 +60,7 @@ class Project:
                                   env=env, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         printed = process.stdout.read()
         print(f"$ {script}\n{printed}")
-        assert (process.wait() != 0) == fails
+        assert (process.wait() != 0) == fails, printed
         return printed
 
     def follow(self, steps):
