@@ -75,11 +75,13 @@ def stands_still(pid):
     return set(states) == {"T"}
 
 
-def wait_for(what, condition, patience_sec=PATIENCE_SEC):
-    """Polls until condition() is truthy and returns its value; fails naming `what`."""
+def wait_for(what, condition, patience_sec=PATIENCE_SEC, backoff=True):
+    """Polls until condition() is truthy and returns its value; fails naming `what`.
+
+    Pass backoff=False if the condition also asserts an invariant, so that it sees short violations."""
     began = time.monotonic()
     # The conditions of container tests often start a process. Those of stream tests often consume records.
-    max_pause_sec = 0.15 if os.environ.get("PYTEST_CURRENT_TEST", "").startswith("tests/containers/") else 0.02
+    max_pause_sec = 0.15 if backoff and os.environ.get("PYTEST_CURRENT_TEST", "").startswith("tests/containers/") else 0.02
     while True:
         value = condition()
         if value:

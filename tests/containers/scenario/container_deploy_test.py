@@ -220,7 +220,7 @@ def test_a_drain_moves_one_replica_at_a_time(cluster):
         nodes = [one["node"] for one in cluster.instances() if one["state"] == "running"]
         assert nodes, "no replica is running"
         return nodes == ["a", "a"]
-    wait_for("both replicas to move", have_moved, PATIENCE_SEC)
+    wait_for("both replicas to move", have_moved, PATIENCE_SEC, backoff=False)
     cluster.set_availability("b", "active")
     done = cluster.cli("node", "drain", "a", "--wait")
     assert done.stdout == "a is drained\n", done.stderr

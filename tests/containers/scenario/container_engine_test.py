@@ -45,7 +45,7 @@ def test_what_ended_with_docker_comes_back(cluster, how):  # Q37, Q43
         instance = cluster.first.instance(f"{how}.plain.1")
         assert instance["state"] not in ("completed", "failed"), instance
         return instance["state"] == "running" and instance["container"] != before
-    wait_for("it to run again", is_back, PATIENCE_SEC)
+    wait_for("it to run again", is_back, PATIENCE_SEC, backoff=False)
     assert cluster.first.instance(f"{how}.job.1")["state"] == "completed"
     cluster.remove(how)
 

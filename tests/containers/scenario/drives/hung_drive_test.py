@@ -104,7 +104,7 @@ def test_a_stopped_writer_whose_drive_cannot_be_flushed_is_replaced_only_after_t
         node.mounts["shared"].hang()
         if cause == "move":
             other.post(f"/v1/instances/{WRITER}/move", {"to": other.name})
-        wait_for("the instance to report the failed fence", reports_the_failed_fence)
+        wait_for("the instance to report the failed fence", reports_the_failed_fence, backoff=False)
         cluster.wait_drive(node, "fencing")
         assert_for(HANDOVER_WAIT_SEC, "no successor", lambda: len(writers(cluster)) == 1)
     wait_for_successor(cluster, node)

@@ -231,7 +231,7 @@ def test_the_floating_ip_has_at_most_one_holder():
                 new = [node for node in cluster.nodes.values() if node is not but and node.has_address(address)]
                 assert len(new) <= 1 and not (new and but and but.has_address(address))
                 return new and new[0]
-            node = wait_for("a holder", holder)
+            node = wait_for("a holder", holder, backoff=False)
             wait_for("the address to respond", lambda: fetch(address, 8080, timeout_sec=1))
             assert node.host.hardware_address in cluster.neighbor(address)
             return node
