@@ -18,21 +18,24 @@ namespace {
 using container::Flow;
 
 /// The conntrack program would scan the whole table for each flow, in a process of its own.
+/// The reply direction identifies the entry: since the listing, the client may have reused its port
+/// for a connection to another backend.
 std::string flow_deletion(const Flow& flow) {
-  const std::string addresses = netlink_attribute(CTA_IP_V4_SRC, raw_bytes(htonl(flow.client))) +
-                                netlink_attribute(CTA_IP_V4_DST, raw_bytes(htonl(flow.server)));
+  const std::string addresses =
+      netlink_attribute(CTA_IP_V4_SRC, raw_bytes(htonl(flow.backend))) +
+      netlink_attribute(CTA_IP_V4_DST, raw_bytes(htonl(flow.shown_client)));
   std::string protocol = netlink_attribute(CTA_PROTO_NUM, raw_bytes(flow.protocol));
   if (flow.protocol == container::kIcmpProtocol) {
-    protocol += netlink_attribute(CTA_PROTO_ICMP_ID, raw_bytes(htons(flow.client_port))) +
-                netlink_attribute(CTA_PROTO_ICMP_TYPE, std::string(1, ICMP_ECHO)) +
+    protocol += netlink_attribute(CTA_PROTO_ICMP_ID, raw_bytes(htons(flow.shown_client_port))) +
+                netlink_attribute(CTA_PROTO_ICMP_TYPE, std::string(1, ICMP_ECHOREPLY)) +
                 netlink_attribute(CTA_PROTO_ICMP_CODE, std::string(1, '\0'));
   } else {
-    protocol += netlink_attribute(CTA_PROTO_SRC_PORT, raw_bytes(htons(flow.client_port))) +
-                netlink_attribute(CTA_PROTO_DST_PORT, raw_bytes(htons(flow.server_port)));
+    protocol += netlink_attribute(CTA_PROTO_SRC_PORT, raw_bytes(htons(flow.backend_port))) +
+                netlink_attribute(CTA_PROTO_DST_PORT, raw_bytes(htons(flow.shown_client_port)));
   }
   const std::string body =
       raw_bytes(nfgenmsg{AF_INET, NFNETLINK_V0, 0}) +
-      netlink_attribute(CTA_TUPLE_ORIG | NLA_F_NESTED,
+      netlink_attribute(CTA_TUPLE_REPLY | NLA_F_NESTED,
                         netlink_attribute(CTA_TUPLE_IP | NLA_F_NESTED, addresses) +
                             netlink_attribute(CTA_TUPLE_PROTO | NLA_F_NESTED, protocol));
   return netlink_request(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, 0, body);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 namespace adapters::network {
 namespace {
@@ -24,11 +25,39 @@ bool is_docker_rule(const std::string& rule) {
          rule.find(fmt::format(" -o {}", container::kNamedBridgePrefix)) != std::string::npos;
 }
 
+core::Result<void> run_nft(const std::string& script) {
+  TRY_VOID(run_tool({"nft", "-f", "-"}, script));
+  return {};
+}
+
+/// Also succeeds if the table does not exist.
+std::string table_deletion() {
+  return fmt::format("table {0}\ndelete table {0}\n", container::kRulesTable);
+}
+
+/// Commands that remove everything in the table's `listing`, except for the chains that `script`
+/// defines again, which only lose their rules.
+std::string table_clearing(const std::string& listing, const std::string& script) {
+  std::set<Words> defined;
+  for (const std::string& line : split_words(script, "\n")) defined.insert(split_words(line));
+  std::string commands = fmt::format("flush table {}\n", container::kRulesTable);
+  // nft lists the maps before the chains that they refer to.
+  for (const std::string& line : split_words(listing, "\n")) {
+    const Words words = split_words(line);
+    if (words.size() != 3 || words[2] != "{") continue;
+    if (words[0] == "chain" && defined.contains(words)) continue;
+    commands += fmt::format("delete {} {} {}\n", words[0], container::kRulesTable, words[1]);
+  }
+  return commands;
+}
+
 }  // namespace
 
 core::Result<void> load_rules(const std::string& script) {
-  TRY_VOID(run_tool({"nft", "-f", "-"}, script));
-  return {};
+  const auto listing = run_tool({"nft", "--terse", "list", "table", container::kRulesTable});
+  if (listing && run_nft(table_clearing(*listing, script) + script)) return {};
+  // The table is missing, has changed since the listing, or has a chain with another hook.
+  return run_nft(table_deletion() + script);
 }
 
 IngressRuleChange plan_ingress_rule(const std::string& listing) {
@@ -100,7 +129,7 @@ core::Result<void> remove_host_rules() {
     while (run_iptables("--check " + rule)) TRY_VOID(run_iptables("--delete " + rule));
   }
   if (!has_tool("nft")) return {};
-  return load_rules(fmt::format("table {0}\ndelete table {0}\n", container::kRulesTable));
+  return run_nft(table_deletion());
 }
 
 }  // namespace adapters::network

@@ -10,7 +10,9 @@ namespace adapters::network {
 
 // Each function acts on the calling thread's network namespace.
 
-/// Runs an nft script as one transaction.
+/// Replaces container::kRulesTable with the table that `script` defines, in one transaction.
+/// Base chains stay attached to their hooks. A deleted one would still get packets for a moment,
+/// without its rules, and would apply its policy to them.
 core::Result<void> load_rules(const std::string& script);
 
 /// Keeps one rule that accepts ingress traffic in the iptables chain FORWARD, at the place where

@@ -30,7 +30,8 @@ std::optional<Flow> parse_flow(std::string_view line) {
   const auto client = parse_ipv4(flow_field(line, " src="));
   const auto server = parse_ipv4(flow_field(line, " dst="));
   const auto backend = parse_ipv4(flow_field(line.substr(reply), " src="));
-  if (!client || !server || !backend) return std::nullopt;
+  const auto shown_client = parse_ipv4(flow_field(line.substr(reply), " dst="));
+  if (!client || !server || !backend || !shown_client) return std::nullopt;
   const auto protocol =
       flow_number<std::uint8_t>(line.substr(line.find_first_not_of(' ', line.find(' '))), "");
   return Flow{.protocol = protocol,
@@ -42,7 +43,11 @@ std::optional<Flow> parse_flow(std::string_view line) {
               .server_port = flow_number<std::uint16_t>(line, " dport="),
               .is_established =
                   protocol == kTcpProtocol && line.find(" ESTABLISHED ") != std::string_view::npos,
-              .is_ingress = (flow_number<std::uint32_t>(line, " mark=") & kIngressFlowMark) != 0};
+              .is_ingress = (flow_number<std::uint32_t>(line, " mark=") & kIngressFlowMark) != 0,
+              .shown_client = *shown_client,
+              .shown_client_port = flow_number<std::uint16_t>(
+                  line.substr(reply), protocol == kIcmpProtocol ? " id=" : " dport="),
+              .backend_port = flow_number<std::uint16_t>(line.substr(reply), " sport=")};
 }
 
 /// UDP has no end of a connection after which the client would get another backend.

@@ -25,6 +25,10 @@ struct Flow {
   std::uint16_t server_port = 0;
   bool is_established = false;  // An open TCP connection.
   bool is_ingress = false;      // It has kIngressFlowMark.
+  // The other fields of the replies, before their addresses are translated back.
+  Ipv4 shown_client = 0;
+  std::uint16_t shown_client_port = 0;  // Of a ping: its ID.
+  std::uint16_t backend_port = 0;
   bool operator==(const Flow&) const = default;
 };
 

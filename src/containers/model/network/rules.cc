@@ -12,7 +12,7 @@ namespace {
 
 using Items = std::vector<std::string>;
 
-/// Builds the script that replaces the table.
+/// Builds the definition of the table.
 class Ruleset {
  public:
   /// `kind` is "set" or "map". `type` may be followed by flags.
@@ -31,9 +31,7 @@ class Ruleset {
     body_ += "  }\n";
   }
 
-  std::string script() const {
-    return fmt::format("table {0}\ndelete table {0}\ntable {0} {{\n{1}}}\n", kRulesTable, body_);
-  }
+  std::string script() const { return fmt::format("table {} {{\n{}}}\n", kRulesTable, body_); }
 
  private:
   std::string body_;

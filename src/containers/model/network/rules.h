@@ -7,8 +7,8 @@
 
 namespace container {
 
-// Turns a plan into the input of nft. Each script replaces one table in a single transaction.
-// Connections keep their backends, because those are stored in conntrack.
+// Turns a plan into the input of nft. Each script defines one whole table. When it replaces an
+// earlier one, connections keep their backends, because those are stored in conntrack.
 
 /// The table of both scripts, as nft commands name it.
 inline constexpr const char* kRulesTable = "ip clouduler";

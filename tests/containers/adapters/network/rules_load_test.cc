@@ -80,13 +80,55 @@ TEST(RulesLoadTest, TwoHundredServicesWithAThousandBackendsLoad) {
   expect_loads(plan, "4 : 10.87.28.21", "10.87.28.0/22 : goto guard_0a571c00");
 }
 
+/// The line with the number that the kernel gave to the table when it was created.
+std::string table_handle() {
+  return split_words(run_tool({"nft", "--handle", "list", "ruleset"}).value(), "\n").at(0);
+}
+
+TEST(RulesLoadTest, AChangeKeepsTheBaseChainsAndNothingOfTheOldPlan) {  // Q60
+  NetworkPlan plan;
+  plan.subnets = {kSubnet};
+  plan.networks = {{kSubnet, {kSubnet.first + 17}}};
+  plan.virtual_ips = {{kSubnet.first + 16, {kSubnet.first + 17}}};
+  plan.ingress = {{false, 80, 80, {kSubnet.first + 17}}};
+  const auto expect_kept = [](const std::string& empty, const std::string& full) {
+    const auto base_chain = [] {
+      const Words command{"nft", "--handle", "list", "chain", container::kRulesTable, "input"};
+      return table_handle() + split_words(run_tool(command).value(), "\n").at(1);
+    };
+    const std::string rules = load(empty);
+    const std::string handles = base_chain();
+    const std::string changed = load(full);
+    EXPECT_THAT(changed, HasSubstr("10.84.0.17"));
+    EXPECT_EQ(load(full), changed);
+    EXPECT_EQ(load(empty), rules);
+    EXPECT_EQ(base_chain(), handles);
+  };
+  tests::in_private_namespace([&] { expect_kept(router_rules({}), router_rules(plan)); });
+  tests::in_private_namespace(
+      [&] { expect_kept(host_rules({}, {}), host_rules(plan.subnets, plan.ingress)); });
+}
+
+TEST(RulesLoadTest, ATableThatSomeoneHasChangedIsRestored) {
+  tests::in_private_namespace([] {
+    const std::string rules = load(router_rules({}));
+    for (const char* change : {"add chain ip clouduler forward { policy accept; }",
+                               "add table ip clouduler { flags dormant; }",
+                               "add element ip clouduler admitted { 10.84.0.99 }",
+                               "add chain ip clouduler x { type filter hook input priority 1; }"}) {
+      ASSERT_TRUE(run_tool({"nft", change})) << change;
+      EXPECT_EQ(load(router_rules({})), rules) << change;
+    }
+  });
+}
+
 TEST(RulesLoadTest, OtherTablesSurviveAndAFailedScriptChangesNothing) {
   tests::in_private_namespace([] {
-    load("table ip operator {\n}\n");
+    ASSERT_TRUE(run_tool({"nft", "add table ip operator"}));
     const std::string before = load(host_rules({}, {}));
     EXPECT_THAT(before, HasSubstr("table ip operator"));
     EXPECT_FALSE(load_rules(router_rules({}) + "delete table ip missing\n"));
-    EXPECT_EQ(load(""), before);
+    EXPECT_EQ(run_tool({"nft", "list", "ruleset"}).value(), before);
   });
 }
 

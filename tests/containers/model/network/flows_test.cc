@@ -48,8 +48,10 @@ TEST_F(FlowsTest, AListingGivesTheClientsSideAndTheBackend) {
           "icmp     1 29 src=10.84.0.17 dst=10.84.0.16 type=8 code=0 id=5 [UNREPLIED] "
           "src=10.84.0.18 dst=10.84.0.2 type=0 code=0 id=6 mark=0 use=1\n"
           "udp      17 29 src=invalid dst=10.84.0.16\n4 flow entries"),
-      ElementsAre(Flow{kTcpProtocol, client_, host_, healthy_, 4000, 80, true, true},
-                  Flow{kIcmpProtocol, client_, balanced_, healthy_, 5, 0, false, false}));
+      ElementsAre(
+          Flow{kTcpProtocol, client_, host_, healthy_, 4000, 80, true, true, kUplinkHost, 9, 8080},
+          Flow{kIcmpProtocol, client_, balanced_, healthy_, 5, 0, false, false, ip("10.84.0.2"), 6,
+               0}));
 }
 
 TEST_F(FlowsTest, TheRouterEndsFlowsToAddressesThatAreGone) {

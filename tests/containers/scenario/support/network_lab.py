@@ -167,17 +167,20 @@ def network_cluster(names="abc", **options):
         network.close()
 
 
-def fetch(address, port=80, path="/", timeout_sec=3):
+def fetch(address, port=80, path="/", timeout_sec=3, on_error=lambda _: None):
     """The body of a successful response on a new connection from outside the cluster, or None."""
     connection = http.client.HTTPConnection(address, port, timeout=timeout_sec)
     try:
         connection.request("GET", path)
         response = connection.getresponse()
-        return response.read().decode().strip() if response.status == 200 else None
-    except (OSError, http.client.HTTPException):
-        return None
+        if response.status == 200:
+            return response.read().decode().strip()
+        on_error(f"status {response.status}")
+    except (OSError, http.client.HTTPException) as error:
+        on_error(repr(error))
     finally:
         connection.close()
+    return None
 
 
 class Load:
@@ -185,6 +188,7 @@ class Load:
 
     def __init__(self, address, port=80, path="/", interval_sec=0.1, timeout_sec=5):
         self.results = []  # (start time, body or None)
+        self._errors = {}  # By start time.
         self._request = (address, port, path, timeout_sec)
         self._stopped = threading.Event()
         self._requests = []
@@ -193,8 +197,12 @@ class Load:
 
     def _run(self, interval_sec):
         while not self._stopped.wait(interval_sec):
-            self._requests.append(threading.Thread(target=lambda: self.results.append((time.monotonic(), fetch(*self._request)))))
+            self._requests.append(threading.Thread(target=self._fetch))
             self._requests[-1].start()
+
+    def _fetch(self):
+        start = time.monotonic()
+        self.results.append((start, fetch(*self._request, on_error=lambda error: self._errors.update({start: error}))))
 
     def since(self, moment):
         """The results of the requests that started after `moment`, once all that have started so far are finished."""
@@ -205,9 +213,9 @@ class Load:
         return sorted((one for one in self.results if moment <= one[0] <= now), key=lambda one: one[0])
 
     def failures(self, moment):
-        """The times of day, as the daemons log them, of the failed requests that started after `moment`."""
+        """The time of day, as the daemons log it, and the error of the failed requests that started after `moment`."""
         offset = time.time() - time.monotonic()
-        return [datetime.datetime.fromtimestamp(start + offset, datetime.UTC).time().isoformat("milliseconds")
+        return [f"{datetime.datetime.fromtimestamp(start + offset, datetime.UTC):%T.%f} {self._errors.get(start, 'empty body')}"
                 for start, body in self.since(moment) if not body]
 
     def wait_steady(self, count=20):
