@@ -238,7 +238,6 @@ void StreamRun::settle() {
     return;
   }
   world_.run_for(seconds(3));  // What is late has come by then.
-  if (!wait(up, seconds(30), "starting again")) return;
   if (!wait_for_rest()) return;
   check_view();
   read_everything();

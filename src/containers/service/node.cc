@@ -10,6 +10,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/drives.h"
+#include "containers/model/reconcile/withheld_runs.h"
 #include "containers/model/state/features.h"
 #include "containers/model/state/format.h"
 #include "containers/service/runtime/retagged_images.h"
@@ -318,6 +319,9 @@ container::NodeFacts ContainerNode::facts() const {
     const auto row = view->nodes.find(options_.node);
     const bool is_known = network_.facts() != container::NodeNetwork() || row == view->nodes.end();
     facts.network = is_known ? network_.facts() : row->second.facts.network;
+    if (awaits_tunnel_key(*view, options_.node) && !network_.has_applied_all_runs()) {
+      facts.network.public_key.clear();
+    }
     if (is_known && view->cluster.supports(container::feature::kComposeParity)) {
       facts.network.floating = floating_ip_.facts();
     }

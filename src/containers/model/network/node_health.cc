@@ -29,8 +29,8 @@ std::string find_route_conflict(const State& state, const NodeRow& node) {
 std::string find_host_problem(const State& state, const NodeRow& node) {
   const NodeNetwork& facts = node.facts.network;
   if (!facts.missing.empty()) return facts.missing;
-  if (facts.public_key.empty()) return kNotChecked;
   if (!facts.problem.empty()) return facts.problem;
+  if (facts.public_key.empty()) return kNotChecked;
   return find_route_conflict(state, node);
 }
 

@@ -11,8 +11,9 @@ std::set<Run> find_withheld_runs(const State& state, core::NodeId self,
                                  const std::vector<Found>* found) {
   if (state.cluster.generation == 1 || !state.nodes.contains(self)) return {};
   // Until Docker responds, a restarted daemon relies on its earlier reports, so that traffic
-  // continues. A new generation resets has_engine, so its first start relies on none.
-  const bool trusts_reports = found == nullptr && state.nodes.at(self).facts.has_engine;
+  // continues. A new generation resets has_engine and the key, so older reports do not count.
+  const bool trusts_reports =
+      found == nullptr && state.nodes.at(self).facts.has_engine && !awaits_tunnel_key(state, self);
   std::set<Run> known;
   std::set<Run> withheld;
   const auto add = [&](const Run& run, const auto& row, bool is_reported) {
@@ -36,6 +37,12 @@ std::set<Run> find_withheld_runs(const State& state, core::NodeId self,
     if (one.may_run()) withheld.erase(one.run);
   }
   return withheld;
+}
+
+bool awaits_tunnel_key(const State& state, core::NodeId self) {
+  const auto row = state.nodes.find(self);
+  return state.cluster.generation > 1 && row != state.nodes.end() &&
+         row->second.facts.network.public_key.empty();
 }
 
 State without_addresses_of(State state, const std::set<Run>& runs) {

@@ -19,6 +19,10 @@ namespace container {
 std::set<Run> find_withheld_runs(const State& state, core::NodeId self,
                                  const std::vector<Found>* found);
 
+/// Whether the node has not reported its tunnel key since a forced quorum recovery. It must first
+/// apply a plan that withholds no run, so that no route leads to a discarded container.
+bool awaits_tunnel_key(const State& state, core::NodeId self);
+
 /// A copy of the state in which these runs have no addresses, for plan_network().
 State without_addresses_of(State state, const std::set<Run>& runs);
 

@@ -118,6 +118,7 @@ Task<void> NetworkKeeper::apply(StatePtr view) {
   facts_.problem = problem;
   if (!status) co_return;
   configured_ = view->applied;
+  if (withheld_.empty()) has_applied_all_runs_ = true;
   attached_ = std::move(status->attached);
   facts_.unreached = std::move(status->unreached);
   if (!witness_.is_reliable(ports_.timers.now())) facts_.unreached.clear();

@@ -54,6 +54,9 @@ class NetworkKeeper {
   /// Whether facts() is complete enough for the node's first report.
   bool is_ready() const;
 
+  /// Whether the host has been configured once without a withheld run (withheld_runs.h).
+  bool has_applied_all_runs() const { return has_applied_all_runs_; }
+
   /// This node's containers; null until Docker has listed them.
   std::function<const std::vector<container::Found>*()> containers;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
@@ -80,6 +83,7 @@ class NetworkKeeper {
   container::Words open_ports_;
   std::uint64_t passes_begun_ = 0;
   std::uint64_t passes_done_ = 0;
+  bool has_applied_all_runs_ = false;
   bool is_due_ = false;
   ports::Signal woken_;
   ports::Signal passed_;

@@ -65,6 +65,8 @@ TEST_F(WithheldRunsTest, AContainerOfTheSameGenerationWithholdsNothing) {
 TEST_F(WithheldRunsTest, UntilDockerRespondsOnlyReportsOfThisGenerationCount) {
   EXPECT_THAT(find_withheld_runs(state_, kFollower, nullptr), ElementsAre(web(1), web(2)));
   state_.nodes.at(kFollower).facts.has_engine = true;
+  EXPECT_THAT(find_withheld_runs(state_, kFollower, nullptr), ElementsAre(web(1), web(2)));
+  state_.nodes.at(kFollower).facts.network.public_key = "key";
   state_.instances.at(web(2).instance).seen = {};
   EXPECT_THAT(find_withheld_runs(state_, kFollower, nullptr), ElementsAre(web(2)));
 }

@@ -154,7 +154,7 @@ NodeNetworkStatus node_network_status(const State& state, const NetworkHealth& h
   const container::NodeRow& row = state.nodes.at(node);
   const container::NodeNetwork& facts = row.facts.network;
   if (!facts.missing.empty()) return {"unsupported", facts.missing};
-  if (facts.public_key.empty()) {
+  if (facts.public_key.empty() && facts.problem.empty()) {
     return {"unknown", "the node has not yet checked its host for the cluster network"};
   }
   if (health.is_fenced(node)) {
