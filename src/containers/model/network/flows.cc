@@ -34,6 +34,9 @@ std::optional<Flow> parse_flow(std::string_view line) {
   if (!client || !server || !backend || !shown_client) return std::nullopt;
   const auto protocol =
       flow_number<std::uint8_t>(line.substr(line.find_first_not_of(' ', line.find(' '))), "");
+  const auto has_state = [&](std::string_view state) {
+    return protocol == kTcpProtocol && line.find(state) != std::string_view::npos;
+  };
   return Flow{.protocol = protocol,
               .client = *client,
               .server = *server,
@@ -41,13 +44,13 @@ std::optional<Flow> parse_flow(std::string_view line) {
               .client_port =
                   flow_number<std::uint16_t>(line, protocol == kIcmpProtocol ? " id=" : " sport="),
               .server_port = flow_number<std::uint16_t>(line, " dport="),
-              .is_established =
-                  protocol == kTcpProtocol && line.find(" ESTABLISHED ") != std::string_view::npos,
+              .is_established = has_state(" ESTABLISHED "),
               .is_ingress = (flow_number<std::uint32_t>(line, " mark=") & kIngressFlowMark) != 0,
               .shown_client = *shown_client,
               .shown_client_port = flow_number<std::uint16_t>(
                   line.substr(reply), protocol == kIcmpProtocol ? " id=" : " dport="),
-              .backend_port = flow_number<std::uint16_t>(line.substr(reply), " sport=")};
+              .backend_port = flow_number<std::uint16_t>(line.substr(reply), " sport="),
+              .is_closed = has_state(" TIME_WAIT ") || has_state(" CLOSE ")};
 }
 
 /// UDP has no end of a connection after which the client would get another backend.
@@ -87,17 +90,25 @@ std::vector<Flow> stale_router_flows(const NetworkPlan& plan, std::vector<Flow> 
   return flows;
 }
 
+std::set<Ipv4> ingress_backends(const std::vector<IngressPort>& ports) {
+  std::set<Ipv4> backends;
+  for (const IngressPort& port : ports) backends.insert(port.backends.begin(), port.backends.end());
+  return backends;
+}
+
 std::vector<Flow> stale_host_flows(const NetworkPlan& plan,
                                    const std::vector<IngressPort>& open_ports,
                                    const std::vector<Ipv4>& host_addresses,
                                    std::vector<Flow> flows) {
   const std::vector<Ipv4> routed = routed_addresses(plan);
+  const std::set<Ipv4> backends = ingress_backends(open_ports);
   std::map<std::uint16_t, const IngressPort*> udp_ports;
   for (const IngressPort& port : open_ports) {
     if (port.is_udp) udp_ports[port.published] = &port;
   }
   std::erase_if(flows, [&](const Flow& flow) {
     if (flow.is_ingress && !std::ranges::binary_search(routed, flow.backend)) return false;
+    if (flow.is_ingress && flow.is_closed) return backends.contains(flow.backend);
     // Earlier releases passed flows to the router's address. Only open connections still work.
     if (flow.backend == kUplinkRouter) return flow.is_established;
     if (flow.protocol != kUdpProtocol) return true;

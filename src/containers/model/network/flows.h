@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct Flow {
   Ipv4 shown_client = 0;
   std::uint16_t shown_client_port = 0;  // Of a ping: its ID.
   std::uint16_t backend_port = 0;
+  bool is_closed = false;  // A TCP connection that has ended.
   bool operator==(const Flow&) const = default;
 };
 
@@ -39,8 +41,14 @@ std::vector<Flow> parse_flows(std::string_view listing);
 /// traffic while another one does.
 std::vector<Flow> stale_router_flows(const NetworkPlan& plan, std::vector<Flow> flows);
 
-/// The same for the host's flows through ingress ports. Also returns the UDP flows of ports that
-/// were closed, and those that reached one of the `host_addresses` before their port was opened.
+/// The backends of all `ports`.
+std::set<Ipv4> ingress_backends(const std::vector<IngressPort>& ports);
+
+/// As stale_router_flows(), for the host's flows through ingress ports. Also returns:
+/// - The UDP flows of ports that were closed, and those that reached one of the `host_addresses`
+///   before their port was opened.
+/// - The closed connections of a backend that has left load balancing. Docker would delete them by
+///   the client's port when the container stops, and so break new connections from those ports.
 std::vector<Flow> stale_host_flows(const NetworkPlan& plan,
                                    const std::vector<IngressPort>& open_ports,
                                    const std::vector<Ipv4>& host_addresses,

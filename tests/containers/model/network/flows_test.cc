@@ -54,6 +54,23 @@ TEST_F(FlowsTest, AListingGivesTheClientsSideAndTheBackend) {
                0}));
 }
 
+TEST_F(FlowsTest, TheHostForgetsOnlyTheClosedConnectionsOfABackendThatLeftLoadBalancing) {  // Q60
+  const auto is_stale = [this](const std::string& state, Ipv4 backend) {
+    const std::string line =
+        "tcp 6 99 " + state +
+        " src=192.0.2.7 dst=192.0.2.1 sport=4000 dport=80 src=" + ipv4_text(backend) +
+        " dst=192.0.2.7 sport=80 dport=4000 mark=16777216 use=1";
+    return !on_host(parse_flows(line).at(0)).empty();
+  };
+  for (const char* state : {"TIME_WAIT", "CLOSE"}) {
+    EXPECT_TRUE(is_stale(state, unhealthy_)) << state;
+    EXPECT_FALSE(is_stale(state, healthy_)) << state;
+  }
+  for (const char* state : {"SYN_SENT", "ESTABLISHED", "FIN_WAIT", "CLOSE_WAIT", "LAST_ACK"}) {
+    EXPECT_FALSE(is_stale(state, unhealthy_)) << state;
+  }
+}
+
 TEST_F(FlowsTest, TheRouterEndsFlowsToAddressesThatAreGone) {
   const Flow balanced = flow(kTcpProtocol, balanced_, gone_);
   const Flow direct = flow(kTcpProtocol, gone_, gone_);

@@ -7,7 +7,7 @@ import time
 import pytest
 from conftest import BINARY, wait_for
 from docker_host import IMAGE
-from network_lab import Load, network_cluster, web
+from network_lab import Load, fetch, network_cluster, web
 
 # No test here powers a node off for long, and a loaded machine must not look like a failure.
 SETTINGS = {"probe_interval": "3s", "fence_timeout": "20s", "node_timeout": "40s", "stop_grace": "1s"}
@@ -84,6 +84,20 @@ def test_no_request_fails_during_an_update_a_bad_update_a_restart_and_a_drain(cl
         _, after = without_failed_requests(cluster, drain)
         assert node not in {one["node"] for one in after["instances"]}
         cluster.first.put(f"/v1/nodes/{node}", {"availability": "active"})
+
+
+def test_closed_connections_leave_conntrack_before_their_container_stops(cluster):  # Q60
+    node = cluster.first
+    cluster.up("flows", {"web": web(on=node.name, ports=["8083:80"]) | {"x-clouduler": {"stop_delay": "10m"}}})
+    container = cluster.container("flows.web.1")
+    wait_for("a response", lambda: fetch(node.host.address, 8083))
+
+    def closed():
+        return node.host.run("conntrack", "-L", "-p", "tcp", "--dport", "8083", "--state", "TIME_WAIT")
+    wait_for("a closed connection", closed)
+    node.post("/v1/services/flows.web/restart", {})
+    wait_for("its entry to be deleted", lambda: not closed(), 60)  # It would expire after 120 seconds.
+    assert container.inspect()["State"]["Running"]
 
 
 def exit_unnoticed(container):

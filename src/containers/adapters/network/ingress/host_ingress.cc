@@ -63,6 +63,8 @@ core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const W
     const std::vector<IngressPort> udp_ports = udp_ports_of(ports);
     has_udp_changes_ = has_udp_changes_ || udp_ports != udp_ports_of(ports_) ||
                        (may_be_flushed && !udp_ports.empty());
+    has_lost_backends_ = has_lost_backends_ ||
+                         !std::ranges::includes(ingress_backends(ports), ingress_backends(ports_));
     had_ports_ = had_ports_ || !ports.empty();
     ports_ = std::move(ports);
     subnets_ = plan.subnets;
@@ -74,11 +76,11 @@ core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const W
 core::Result<void> HostIngress::end_stale_flows(const container::NetworkPlan& plan,
                                                 bool has_lost_addresses) {
   // Listing the flows takes time on a busy host.
-  if (!has_udp_changes_ && !(has_lost_addresses && had_ports_)) return {};
+  if (!has_udp_changes_ && !has_lost_backends_ && !(has_lost_addresses && had_ports_)) return {};
   TRY(const auto addresses, list_host_addresses());
   TRY(auto flows, list_flows(has_udp_changes_ ? 0 : container::kIngressFlowMark));
   TRY_VOID(end_flows(stale_host_flows(plan, ports_, addresses, std::move(flows))));
-  has_udp_changes_ = false;
+  has_udp_changes_ = has_lost_backends_ = false;
   return {};
 }
 

@@ -30,6 +30,7 @@ class HostIngress {
   ChangeWatch routing_;
   bool is_fresh_ = true;
   bool has_docker_nftables_ = false;
+  bool has_lost_backends_ = false;
   bool has_udp_changes_ = true;
   bool had_ports_ = false;
   std::vector<std::string> internal_bridges_;
