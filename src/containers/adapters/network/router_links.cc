@@ -53,7 +53,11 @@ core::Result<Links> list_router_links() {
 std::string configure(const Links& links, const std::string& name, const std::string& address) {
   const auto link = links.find(name);
   std::string lines;
-  if (link == links.end() || !link->second.addresses.contains(address)) {
+  if (link == links.end() || link->second.addresses != std::set{address}) {
+    // The tunnel of a node that has rejoined under a new ID still has the old ID's address.
+    if (link != links.end() && !link->second.addresses.empty()) {
+      lines += fmt::format("address flush dev {}\n", name);
+    }
     lines += fmt::format("address replace {} dev {}\n", address, name);
   }
   if (link == links.end() || !link->second.is_up) lines += fmt::format("link set {} up\n", name);

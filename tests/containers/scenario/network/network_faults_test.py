@@ -1,4 +1,5 @@
 """The cluster network of three real Docker hosts while daemons, rules, tunnels and links fail."""
+import shutil
 import signal
 import socket
 import time
@@ -134,6 +135,7 @@ def test_a_silent_node_leaves_load_balancing_but_keeps_its_connections_and_last_
     "ip link set $(ip -o link | grep -o 'cldp-[0-9a-f]*') nomaster",
     "ip link delete $(ip -o link | grep -o 'cldp-[0-9a-f]*')",
     "ip -n clouduler link delete cld-tunnel",
+    "ip -n clouduler address flush dev cld-tunnel; ip -n clouduler address add 240.0.0.99/5 dev cld-tunnel",
     "ip netns delete clouduler",
     "kill -9 $(pgrep -x clouduler-net)",
 ])
@@ -292,3 +294,22 @@ def test_an_unreachable_node_is_fenced_until_its_stale_containers_have_stopped()
         assert key in in_router(a, "wg", "show", "cld-tunnel", "peers")
         a.run("node", "rm", "b", "--api", a.url)
         wait_for("the removed node's key to be dropped", lambda: key not in in_router(a, "wg", "show", "cld-tunnel", "peers"))
+
+
+@pytest.mark.long
+def test_a_node_that_rejoins_under_a_new_id_without_a_reboot_reaches_the_others():
+    with network_cluster() as cluster:
+        cluster.up("app", {"web": web(replicas=None, ports=["8080:80"])})
+        first, node = cluster.first, cluster.nodes["c"]
+        old_id = first.node("c")["id"]
+        node.terminate()
+        wait_for("c to be unreachable", lambda: not first.node("c")["reachable"])
+        first.run("node", "rm", "c", "--api", first.url)
+        shutil.rmtree(node.dir / "data")
+        cluster.join(node)
+        node.start().wait_ready()
+        new_id = first.node("c")["id"]
+        assert new_id != old_id
+        wait_for("the new tunnel address", lambda: f" 240.0.0.{new_id}/" in in_router(node, "ip", "address"))
+        remote = web_on(cluster, "a").hostname
+        wait_for("c to reach a backend on a", lambda: fetch(node.host.address, 8080, timeout_sec=1) == remote)

@@ -191,13 +191,16 @@ class ContainerCluster:
         """A further machine, whose daemon has started."""
         node = self.new_node(name)
         if self.nodes:
-            token = node.dir / "token"
-            token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))
-            node.run("join", "--config", node.config, "--token-file", token)
+            self.join(node, role)
         else:
             assert json.loads(node.run("init", "--config", node.config, "--json"))["id"] == 1
         self.nodes[name] = node.start()
         return node
+
+    def join(self, node, role="voter"):
+        token = node.dir / "token"
+        token.write_text(self.first.run("node", "token", "--role", role, "--api", self.first.url))
+        node.run("join", "--config", node.config, "--token-file", token)
 
     @property
     def first(self):
