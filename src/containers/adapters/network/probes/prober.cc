@@ -25,8 +25,8 @@ using Outcome = ProbeResult::Outcome;
 using Namespaces = std::map<container::Ipv4, File>;
 
 constexpr const char* kBridgeRemedy =
-    "make the host's firewall accept traffic within Docker's bridges, and check that the daemon "
-    "is running";
+    "make the host's firewall accept traffic within Docker's bridges, restart Docker if its rules "
+    "were flushed, and check that the daemon is running";
 
 struct StoredProbes {
   ProbePlan plan;
