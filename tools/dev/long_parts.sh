@@ -54,7 +54,7 @@ CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drive
 STORAGE=tests/containers/scenario/storage  # Only the parts `storage-*` make its roots.
 PARITY=tests/containers/scenario/parity
 SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
-LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-streams-{1..4} seeds-containers
+LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers}-{1..4}
   mutants-{streams,containers} network drives storage-debian-{12,13} volumes install clone-debian-{12,13}
   docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
@@ -149,7 +149,7 @@ long_part() {
     arm64) test_arm64 ;;
     fuzz) fuzzers 180 ;;
     seeds-streams-*) many_seeds streams 750 "${1##*-}" ;;
-    seeds-containers) many_seeds containers 3000 1 ;;
+    seeds-containers-*) many_seeds containers 750 "${1##*-}" ;;
     mutants-streams) mutants base streams ;;
     mutants-containers) mutants containers ;;
     sanitize-streams) unit_tests clang all base streams ;;
