@@ -1,5 +1,6 @@
 #include "containers/adapters/network/connections.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include "containers/adapters/network/host_tools.h"
@@ -15,8 +16,8 @@ void add_flows(const std::string& backend) {
       " --sport 4000 --dport 80 -q 169.254.84.21 --reply-port-dst 9 --reply-port-src 8080 -r ";
   const std::string ping = "icmp --icmp-type 8 --icmp-code 0 --icmp-id 5 --dst-nat ";
   for (const std::string& flow : {"tcp --state TIME_WAIT" + ports, "udp" + ports, ping}) {
-    const auto added =
-        run_tool(split_words("conntrack -I -t 600 -s 192.0.2.7 -d 192.0.2.1 -p " + flow + backend));
+    const auto added = run_tool(split_words(
+        fmt::format("conntrack -I -t 600 -s 192.0.2.7 -d 192.0.2.1 -p {}{}", flow, backend)));
     EXPECT_TRUE(added) << added.error().context;
   }
 }
