@@ -53,11 +53,7 @@ core::Result<Links> list_router_links() {
 std::string configure(const Links& links, const std::string& name, const std::string& address) {
   const auto link = links.find(name);
   std::string lines;
-  if (link == links.end() || link->second.addresses != std::set{address}) {
-    // The tunnel of a node that has rejoined under a new ID still has the old ID's address.
-    if (link != links.end() && !link->second.addresses.empty()) {
-      lines += fmt::format("address flush dev {}\n", name);
-    }
+  if (link == links.end() || !link->second.addresses.contains(address)) {
     lines += fmt::format("address replace {} dev {}\n", address, name);
   }
   if (link == links.end() || !link->second.is_up) lines += fmt::format("link set {} up\n", name);
@@ -105,7 +101,7 @@ core::Result<void> sync_cables(const std::vector<Cable>& cables, const Links& ho
 core::Result<void> configure_router_links(const NetworkPlan& plan,
                                           const std::vector<Cable>& cables) {
   TRY(const InNamespace inside, enter_router());
-  TRY(const Links links, list_links());
+  TRY(Links links, list_links());
   std::string lines = configure(links, "lo", "127.0.0.1/8");
   for (const Cable& cable : cables) {
     const std::string commands =
@@ -116,10 +112,15 @@ core::Result<void> configure_router_links(const NetworkPlan& plan,
     TRY_VOID(set_sysctl("ipv4/conf/" + cable.in_router + "/proxy_arp", "1"));
     TRY_VOID(set_sysctl("ipv4/neigh/" + cable.in_router + "/proxy_delay", "0"));
   }
-  lines += configure(links, kTunnelInterface,
-                     fmt::format("{}/{}", ipv4_text(container::tunnel_address(plan.node)),
-                                 container::kTunnelRange.prefix));
+  const std::string address = fmt::format("{}/{}", ipv4_text(container::tunnel_address(plan.node)),
+                                          container::kTunnelRange.prefix);
   const auto tunnel = links.find(kTunnelInterface);
+  // The tunnel of a node that has rejoined under a new ID still has the old ID's address.
+  if (tunnel != links.end() && tunnel->second.addresses != std::set{address}) {
+    lines += fmt::format("address flush dev {}\n", kTunnelInterface);
+    tunnel->second.addresses.clear();
+  }
+  lines += configure(links, kTunnelInterface, address);
   if (tunnel == links.end() || tunnel->second.mtu != plan.mtu) {
     lines += fmt::format("link set {} mtu {}\n", kTunnelInterface, plan.mtu);
   }
