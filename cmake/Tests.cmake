@@ -39,9 +39,9 @@ function(clouduler_test service kind)
   if(kind STREQUAL sim)
     target_sources(${name}_cases PRIVATE tests/base/support/leaks.cc)
   endif()
-  clouduler_executable(${name} DEPS ${name}_cases LIBS GTest::gmock GTest::gtest_main)
+  clouduler_executable(${name} DEPS ${name}_cases LIBS allocator GTest::gmock GTest::gtest_main)
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${service}.${kind}.
-    PROPERTIES TIMEOUT 2700)  # The limit of a long part, where a simulation runs 3,000 seeds.
+    PROPERTIES TIMEOUT 2700)  # The limit of a long part.
   if(NOT TARGET ${service}_tests)
     add_custom_target(${service}_tests)
   endif()
