@@ -131,6 +131,10 @@ std::string explain(const CLI::App& root, const CLI::App& at, const CLI::ParseEr
     return (group ? "unknown command " : "unexpected argument ") + left_over.front();
   }
   if (group && dynamic_cast<const CLI::RequiredError*>(&error) != nullptr) return "missing command";
+  // CLI11 converts only the values of switches.
+  if (dynamic_cast<const CLI::ConversionError*>(&error) != nullptr) {
+    return fmt::format("{}; use true or false", error.what());
+  }
   return error.what();
 }
 

@@ -100,6 +100,11 @@ TEST(CommandLineTest, UnknownFlagsAreOneLineThatNamesThem) {
   EXPECT_NE(refusal({"--nothing"}).find("--nothing"), std::string::npos);
 }
 
+TEST(CommandLineTest, AnInvalidValueOfASwitchNamesTheValidOnes) {
+  EXPECT_NE(refusal({"serve", "--no-kafka=maybe"}).find("--no-kafka = maybe; use true or false"),
+            std::string::npos);
+}
+
 TEST(CommandLineTest, MissingAndSurplusWordsAreOneLine) {
   EXPECT_NE(refusal({}).find("missing command"), std::string::npos);
   EXPECT_NE(refusal({"stream"}).find("clouduler stream: missing command"), std::string::npos);
