@@ -8,6 +8,7 @@
 #include "base/log/entry.h"
 #include "sim/base/draw.h"
 #include "sim/streams/cluster.h"
+#include "sim/streams/upgrade/rolling_upgrade.h"
 #include "tests/base/sim/setting.h"
 #include "tests/base/support/seeds.h"
 #include "tests/streams/sim/chains.h"
@@ -36,6 +37,7 @@ constexpr std::size_t kNodes = 3;
 
 StreamNodeOptions node_options(std::uint64_t seed) {
   StreamNodeOptions options;
+  options.newest_format = starting_stream_level(seed);
   options.heartbeat_interval = milliseconds(200);
   options.node_timeout = seconds(1);
   options.lease_ttl = seconds(1);
@@ -54,7 +56,8 @@ class RollbackRun {
       : world_(seed),
         chance_(seed + 1),
         cluster_(ClusterWorld{world_, log_, store_, lease_, make_chains}, kNodes,
-                 node_options(seed)) {
+                 node_options(seed)),
+        upgrade_(world_, seed) {
     log_.on_entry = [this](const ports::LogEntry& entry) {
       const auto command =
           cmdlog::decode_entry<stream::Command>(cmdlog::Service::stream, entry.payload);
@@ -70,6 +73,7 @@ class RollbackRun {
         note(fmt::format("node {}: {}", i + 1, line));
         was_up_ = was_up_ || line == "is up";
       };
+      upgrade_.add(node(i));
       node(i).start();
     }
   }
@@ -77,7 +81,10 @@ class RollbackRun {
   /// Returns how the run ended.
   std::string run() {
     EXPECT_TRUE(world_.run_until([this] { return count_up() == kNodes; }, seconds(10)));
+    upgrade_.start_within(seconds(2));
     work(20 + chance_.below(60), true);
+    // The rollback can then remove the entry that finalized the upgrade.
+    EXPECT_TRUE(world_.run_until([this] { return upgrade_.is_done(); }, seconds(30)));
     EXPECT_EQ(refusal_, "") << "nothing was rolled back yet";
     const std::vector<std::string> lost = roll_back();
     const core::Index kept = log_.last();
@@ -200,6 +207,7 @@ class RollbackRun {
   std::string refusal_;
   bool was_up_ = false;  // A node has started since the rollback.
   Cluster cluster_;
+  RollingUpgrade upgrade_;
   StreamClient client_{world_, timers_, cluster_};
   std::vector<std::string> names_;
   std::uint64_t serial_ = 0;

@@ -5,6 +5,7 @@
 
 #include "base/log/entry.h"
 #include "sim/base/draw.h"
+#include "streams/model/features.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/repository/backup_restorer.h"
 #include "streams/node/repository/backup_writer.h"
@@ -58,7 +59,8 @@ ports::Task<core::Result<std::string>> read_part(core::Bytes object, std::uint64
 
 class RestoreRun {
  public:
-  explicit RestoreRun(std::uint64_t seed) : cluster_(seed) {}
+  explicit RestoreRun(std::uint64_t seed)
+      : cluster_(seed, false, starting_stream_level(seed, stream::feature::kBackups.level)) {}
   ~RestoreRun() {
     world_.kill(kClient);
     for (std::size_t i = 0; i < nodes_.size(); ++i) nodes_.node(i).process().crash();
@@ -226,8 +228,8 @@ TEST(RestoreSimTest, ClientsThatSurviveRestoresLoseAndSkipNoNewRecord) {
   };
   const std::uint64_t seeds = run_seeds(chosen_seeds(kRestoreSeeds), reached, run_one);
   if (seeds < kFullRestoreSeeds) return;
-  for (const char* what :
-       {"crash", "commit beyond the end", "restored twice", "restore in a transaction"}) {
+  for (const char* what : {"crash", "commit beyond the end", "restored twice",
+                           "restore in a transaction", "upgrade"}) {
     EXPECT_GT(reached[what], 0u) << what;
   }
 }

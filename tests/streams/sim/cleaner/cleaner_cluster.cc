@@ -30,7 +30,8 @@ bool object_holds_any(const stream::DataObject& object, const core::Bytes& bytes
 
 }  // namespace
 
-CleanerCluster::CleanerCluster(std::uint64_t seed, const Configure& configure) : kafka_(seed) {
+CleanerCluster::CleanerCluster(std::uint64_t seed, const Configure& configure, std::uint32_t level)
+    : kafka_(seed, false, level) {
   worker_.emplace(world());
   backups_.emplace(world());
   Cluster& nodes = kafka_.nodes();

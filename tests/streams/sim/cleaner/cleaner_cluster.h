@@ -17,7 +17,8 @@ class CleanerCluster {
   using Configure = std::function<void(core::Random&, drivers::EngineOptions&)>;
   using MakeCommand = std::function<stream::Command(core::Life)>;
 
-  CleanerCluster(std::uint64_t seed, const Configure& configure);
+  CleanerCluster(std::uint64_t seed, const Configure& configure,
+                 std::uint32_t level = cluster::kNewestFormat);
 
   /// Runs a client's call to its end.
   template <class T>

@@ -3,6 +3,7 @@
 #include <map>
 
 #include "sim/base/draw.h"
+#include "streams/model/features.h"
 #include "streams/model/record/pack_batch.h"
 #include "tests/base/support/seeds.h"
 #include "tests/streams/sim/cleaner/partition_client.h"
@@ -33,7 +34,9 @@ void draw_cleaner(core::Random& random, drivers::EngineOptions& engine) {
 class CleanerRun {
  public:
   explicit CleanerRun(std::uint64_t seed)
-      : cluster_(seed, draw_cleaner), keys_(3 + random().below(80)) {
+      : cluster_(seed, draw_cleaner,
+                 starting_stream_level(seed, stream::feature::kKeyCompaction.level)),
+        keys_(3 + random().below(80)) {
     cluster_.worker().max_delay = milliseconds(random().chance(50) ? 2 : 30);
   }
   ~CleanerRun() { cluster_.world().kill(kClient); }
@@ -220,11 +223,26 @@ TEST(CleanerSimTest, EveryReadGivesTheValuesOfTheUncompactedHistory) {
   const auto run_one = [](std::uint64_t seed, Reached& counts) { CleanerRun(seed).run(counts); };
   const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), reached, run_one);
   if (count < kSeedsThatReachAll) return;
-  for (const char* event :
-       {"a pass", "a new owner", "a merge", "a removed value", "a removed tombstone",
-        "a removal in a fork", "a commit", "an abort", "a retry of a removed batch", "a trim",
-        "a fork in a gap", "a deleted fork", "a compacted backup", "a read during a pass",
-        "a changed ETag", "crash", "pause", "stop", "cut log"}) {
+  for (const char* event : {"a pass",
+                            "a new owner",
+                            "a merge",
+                            "a removed value",
+                            "a removed tombstone",
+                            "a removal in a fork",
+                            "a commit",
+                            "an abort",
+                            "a retry of a removed batch",
+                            "a trim",
+                            "a fork in a gap",
+                            "a deleted fork",
+                            "a compacted backup",
+                            "a read during a pass",
+                            "a changed ETag",
+                            "crash",
+                            "pause",
+                            "stop",
+                            "cut log",
+                            "upgrade"}) {
     EXPECT_GT(reached[event], 0U) << "no seed had: " << event;
   }
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "streams/kafka/leader_epochs.h"
 #include "streams/kafka/partition_leaders.h"
 #include "streams/model/features.h"
 #include "streams/model/topic.h"
@@ -13,8 +14,7 @@ namespace sim {
 void LeaderHistory::observe(const stream::View& view) {
   for (const auto& [id, row] : view.streams) {
     if (!view.nodes.cluster.supports(stream::feature::kOpeningAhead)) {
-      const auto epoch = static_cast<std::int32_t>(raw(row.epoch));
-      terms_[{id, std::max(epoch, 1)}].is_from_earlier_level = true;
+      terms_[{id, drivers::current_leader_epoch(row)}].is_from_earlier_level = true;
       continue;
     }
     const kafka::Leader leader = drivers::reported_leader(view, row);
