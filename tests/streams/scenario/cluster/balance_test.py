@@ -209,6 +209,7 @@ def test_balancing_needs_format_level_8_and_rejects_bad_input(new_node):
 
 
 @pytest.mark.long
+@pytest.mark.load
 def test_a_hundred_thousand_streams_are_balanced_and_drained(cluster):
     servers = add_with_kafka(cluster, 1)
     for number in range(10):

@@ -290,8 +290,10 @@ def test_a_single_node_is_refused_by_the_archive_until_the_log_is_recovered(new_
 def test_fsck_names_a_corrupt_carried_entry_and_a_corrupt_archive_segment(new_node, tmp_path):
     node = new_node(**urls("file", tmp_path), **NO_UPLOADS).start()
     name = "only-in-command-log-entries"
-    assert create(node, name) == 201
     archive = tmp_path / "objects" / "log"
+    # The node replaces a corrupt segment when it checks its archive: once after writing the reserve, then every minute.
+    wait_for("the reserve", lambda: any(archive.rglob("reserve")))
+    assert create(node, name) == 201
     wait_for("a segment", lambda: any(name.encode() in path.read_bytes() for path in archive.rglob("entries-*")))
     assert append(node, name, "a later record") == 204
     path, _ = flip_byte_of(archive, name.encode())
