@@ -53,6 +53,7 @@ def offset_of(answer):
 
 # P25: what is stored of groups is written anew, shorter, so that a coordinator soon knows them all.
 @pytest.mark.long
+@pytest.mark.load
 def test_a_coordinator_knows_ten_thousand_groups_at_once(new_node):
     address = f"127.0.0.1:{free_port()}"
     node = new_node(no_kafka=None, kafka_listen=address).start()
