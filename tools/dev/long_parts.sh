@@ -52,8 +52,9 @@ OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the par
 APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
 CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
 STORAGE=tests/containers/scenario/storage  # Only the parts `storage-*` make its roots.
+CONTAINERS=tests/containers/scenario
 PARITY=tests/containers/scenario/parity
-SCENARIO_GROUPS=(node cluster kafka containers go-suites librdkafka)
+SCENARIO_GROUPS=(node cluster kafka containers network operations volumes go-suites librdkafka)
 LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers}-{1..4}
   mutants-{streams,containers} network drives storage-debian-{12,13} volumes install clone-debian-{12,13}
   docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
@@ -67,8 +68,12 @@ scenario_group() {
       parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
         --ignore=tests/main/scenario/{install,arm64}_test.py ;;
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
-    containers) parallel_scenarios "$1" tests/containers -m "$marks" -k "not all_projects" "${CEPH[@]/#/--ignore=}" \
-      --ignore-glob="$STORAGE/*_on_ceph_test.py" ;;
+    containers) parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CONTAINERS/{network,operations,parity,volumes,drives,storage} ;;
+    network) parallel_scenarios "$1" $CONTAINERS/network -m "$marks" ;;
+    operations) parallel_scenarios "$1" $CONTAINERS/operations $PARITY -m "$marks" -k "not all_projects" ;;
+    volumes)
+      parallel_scenarios "$1" $CONTAINERS/{volumes,drives,storage} -m "$marks" "${CEPH[@]/#/--ignore=}" \
+        --ignore-glob="$STORAGE/*_on_ceph_test.py" ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
     librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
   esac
