@@ -50,30 +50,38 @@ fuzzers() {
 
 OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the part `stores` installs them.
 APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
-CEPH=(tests/containers/scenario/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
-STORAGE=tests/containers/scenario/storage  # Only the parts `storage-*` make its roots.
 CONTAINERS=tests/containers/scenario
-PARITY=tests/containers/scenario/parity
+CEPH=("$CONTAINERS"/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
+STORAGE=$CONTAINERS/storage  # Only the parts `storage-*` make its roots.
+PARITY=$CONTAINERS/parity
 SCENARIO_GROUPS=(node cluster kafka containers network operations volumes go-suites librdkafka)
 LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers}-{1..4}
-  mutants-{streams,containers} network drives storage-debian-{12,13} volumes install clone-debian-{12,13}
+  mutants-{streams,containers} network operations drives storage-debian-{12,13} volumes install clone-debian-{12,13}
   docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
+
+need_earlier_daemons() {
+  need libraft2
+  need_release
+  need_release 0.2.0
+}
 
 # scenario_group PRESET GROUP: all scenarios of one of SCENARIO_GROUPS, the long ones included.
 scenario_group() {
   local kafka=tests/streams/scenario/kafka marks="not suite and not load"
   case "$2" in
     node)  # The ignored files test packages, which only the parts `install`, `clone-*` and `arm64` build.
-      parallel_scenarios "$1" tests/streams/scenario/node tests/main -m "$marks" \
-        --ignore=tests/main/scenario/{install,arm64}_test.py ;;
+      parallel_scenarios "$1" tests/streams/scenario tests/main -m "$marks" \
+        --ignore=tests/streams/scenario/{cluster,kafka} --ignore=tests/main/scenario/{install,arm64}_test.py ;;
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
-    containers) parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CONTAINERS/{network,operations,parity,volumes,drives,storage} ;;
-    network) parallel_scenarios "$1" $CONTAINERS/network -m "$marks" ;;
+    containers)
+      need_earlier_daemons
+      parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CONTAINERS/{network,operations,parity,volumes,drives,storage} ;;
+    network) need "${FIREWALL_PACKAGES[@]}"; parallel_scenarios "$1" $CONTAINERS/network -m "$marks" ;;
     operations) parallel_scenarios "$1" $CONTAINERS/operations $PARITY -m "$marks" -k "not all_projects" ;;
     volumes)
       parallel_scenarios "$1" $CONTAINERS/{volumes,drives,storage} -m "$marks" "${CEPH[@]/#/--ignore=}" \
-        --ignore-glob="$STORAGE/*_on_ceph_test.py" ;;
+        --ignore-glob="$STORAGE/*_on_ceph_test.py" --ignore=$STORAGE/stream_stack_guide_test.py ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
     librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
   esac
@@ -98,9 +106,8 @@ scenarios_on() {
 }
 
 test_docker() {
-  local folder=tests/containers/scenario
-  scenarios_on "$1" $folder/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
-    $folder/network/data_path_test.py $folder/volumes/{existing_data,moving_data,mount_options}_test.py
+  scenarios_on "$1" $CONTAINERS/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
+    $CONTAINERS/network/data_path_test.py $CONTAINERS/volumes/{existing_data,moving_data,mount_options}_test.py
 }
 
 # Unit tests of the stored formats, and an append, a kill and a read, under qemu-user.
@@ -136,9 +143,9 @@ long_part() {
     go-suites | librdkafka) scenario_group release "$1" ;;
     network)
       need "${FIREWALL_PACKAGES[@]}"
-      SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/network -m long
+      SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release $CONTAINERS/network -m long
       ;;
-    volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release tests/containers/scenario/volumes -m long ;;
+    operations | volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release "$CONTAINERS/$1" -m long ;;
     drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
     storage-*) need_storage_root "${1#storage-}"; make_packages; scenarios release $STORAGE -m long -k "${1#storage-}" ;;
     install) test_install ;;
@@ -147,9 +154,7 @@ long_part() {
     parity-*) SCENARIO_WORKERS=1 scenarios_on "${1#parity-}" $PARITY -m long ;;
     docker-*) test_docker "${1#docker-}" ;;
     upgrade)
-      need libraft2
-      need_release
-      need_release 0.2.0
+      need_earlier_daemons
       scenarios release -m long -k "container_upgrade_test or mixed_stream_releases or mixed_container_releases" ;;
     arm64) test_arm64 ;;
     fuzz) fuzzers 180 ;;
