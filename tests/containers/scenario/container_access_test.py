@@ -7,7 +7,7 @@ import time
 import requests
 
 from certificates import make_certificate
-from conftest import BINARY, wait_for
+from conftest import BINARY, SANITIZED, wait_for
 from container_cluster import NO_PULL, PATIENCE_SEC, ContainerNode
 from docker_host import IMAGE, docker_network, run  # noqa: F401
 from json_bodies import DEEP, JSON_TYPE, WIDE
@@ -39,7 +39,8 @@ class GuardedNode(ContainerNode):
 
     def call(self, method, path, token=None, **options):
         shown = {"Authorization": f"Bearer {token}"} if token else {}
-        return requests.request(method, self.url + path, headers=shown | options.pop("headers", {}), verify=self.ca, timeout=20, **options)
+        return requests.request(method, self.url + path, headers=shown | options.pop("headers", {}), verify=self.ca,
+                                timeout=120 if SANITIZED else 20, **options)
 
     def token(self, name, grant):
         return self.run("token", "create", name, "--grant", grant, "--api", HERE).strip()
