@@ -83,6 +83,9 @@ clouduler_executable(clouduler-serve SOURCES src/main/serve_only/main.cc
   DEPS main_parser streams_server LIBS allocator)
 
 clouduler_executable(clouduler SOURCES src/main/main.cc DEPS main_cli LIBS allocator)
+if(CLOUDULER_SANITIZE MATCHES thread)
+  target_sources(clouduler_main PRIVATE tests/base/sanitizers/libuv_close.cc)
+endif()
 # The packages put libraries there. DT_RPATH, unlike DT_RUNPATH, also applies to their dependencies.
 target_link_options(clouduler PRIVATE LINKER:--disable-new-dtags LINKER:--build-id)
 set_target_properties(clouduler PROPERTIES
