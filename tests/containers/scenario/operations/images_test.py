@@ -271,6 +271,7 @@ def test_a_local_image_fails_over_to_a_node_that_copied_it_from_a_peer(cluster, 
 
 
 @pytest.mark.long
+@pytest.mark.load
 def test_memory_stays_bounded_with_an_image_of_one_gigabyte(cluster, tmp_path):
     def peak_mib(node):
         status = pathlib.Path(f"/proc/{node.daemon.pid}/status").read_text()
