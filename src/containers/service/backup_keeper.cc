@@ -29,6 +29,10 @@ core::Result<ports::GitBranch> branch_of(const container::BackupPlace& place,
   return branch;
 }
 
+Task<core::FileTree> encode_backup(container::Backup backup) {
+  co_return files_of(backup);
+}
+
 }  // namespace
 
 BackupKeeper::BackupKeeper(const ContainerNodePorts& ports, ContainerProposer& proposer,
@@ -84,8 +88,11 @@ Task<Result<std::string>> BackupKeeper::save(StatePtr view) {
   }
   seal_seed_digests(backup.volumes, ports_.secrets);
   const bool is_next = head && head->cluster == backup.stamp.cluster;
+  // On this thread, encoding the files of all stacks would delay raft's heartbeats.
+  auto encoding = encode_backup(std::move(backup));
+  core::FileTree files = co_await ports::run_on(ports_.worker, std::move(encoding));
   ports::NewGitCommit commit{.parent = newest ? std::move(newest->id) : "",
-                             .files = files_of(backup),
+                             .files = std::move(files),
                              .message = commit_message(*view, is_next ? head->entry : 0),
                              .author = "cluster " + view->cluster.label,
                              .at_ms = ports_.timers.wall_now()};
