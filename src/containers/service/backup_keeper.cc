@@ -83,8 +83,8 @@ Task<Result<std::string>> BackupKeeper::save(StatePtr view) {
   for (auto& stack : backup.stacks) {
     std::optional<container::StackInputs>& inputs = stack.second.inputs;
     if (!inputs) continue;
-    CO_TRY(inputs,
-           co_await inline_inputs(stack.first, *inputs, options_.read_upload, ports_.secrets));
+    CO_TRY(inputs, co_await inline_inputs(stack.first, *inputs, options_.read_upload,
+                                          ports_.secrets, ports_.worker));
   }
   seal_seed_digests(backup.volumes, ports_.secrets);
   const bool is_next = head && head->cluster == backup.stamp.cluster;

@@ -4,10 +4,21 @@
 
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/compose/project/project_paths.h"
 #include "containers/model/uploads/upload_refs.h"
 
 namespace drivers {
+namespace {
+
+ports::Task<container::StackFile> inline_file(std::string stack, std::string name,
+                                              container::StackFile file, std::string content,
+                                              container::SecretBox secrets) {
+  inline_upload(stack, name, file, std::move(content), secrets);
+  co_return file;
+}
+
+}  // namespace
 
 ports::Task<core::Result<container::ServiceSpec>> inline_mounts(container::ServiceSpec service,
                                                                 ReadUpload read) {
@@ -23,10 +34,9 @@ ports::Task<core::Result<container::ServiceSpec>> inline_mounts(container::Servi
   co_return service;
 }
 
-ports::Task<core::Result<container::StackInputs>> inline_inputs(std::string stack,
-                                                                container::StackInputs inputs,
-                                                                ReadUpload read,
-                                                                container::SecretBox secrets) {
+ports::Task<core::Result<container::StackInputs>> inline_inputs(
+    std::string stack, container::StackInputs inputs, ReadUpload read, container::SecretBox secrets,
+    ports::asio::any_io_executor worker) {
   for (auto& entry : inputs.files) {
     if (entry.second.stored.empty()) continue;
     auto content = co_await read(entry.second.stored);
@@ -36,7 +46,8 @@ ports::Task<core::Result<container::StackInputs>> inline_inputs(std::string stac
                                        container::compose::read_upload_name(entry.first).path,
                                        stack, content.error().context));
     }
-    inline_upload(stack, entry.first, entry.second, std::move(*content), secrets);
+    auto inlining = inline_file(stack, entry.first, entry.second, std::move(*content), secrets);
+    entry.second = co_await ports::run_on(worker, std::move(inlining));
   }
   co_return inputs;
 }

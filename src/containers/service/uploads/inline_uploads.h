@@ -16,10 +16,10 @@ using ReadUpload = std::function<ports::Task<core::Result<std::string>>(containe
 ports::Task<core::Result<container::ServiceSpec>> inline_mounts(container::ServiceSpec service,
                                                                 ReadUpload read);
 
-/// Returns the inputs as a cluster without an upload store has them.
-ports::Task<core::Result<container::StackInputs>> inline_inputs(std::string stack,
-                                                                container::StackInputs inputs,
-                                                                ReadUpload read,
-                                                                container::SecretBox secrets);
+/// Returns the inputs as a cluster without an upload store has them. Encrypts private files on
+/// `worker`, because that would delay raft's heartbeats on the caller's thread.
+ports::Task<core::Result<container::StackInputs>> inline_inputs(
+    std::string stack, container::StackInputs inputs, ReadUpload read, container::SecretBox secrets,
+    ports::asio::any_io_executor worker);
 
 }  // namespace drivers

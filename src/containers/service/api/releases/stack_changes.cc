@@ -279,8 +279,8 @@ ports::Task<core::Result<container::StatePtr>> view_for_deploy(const ApiCall& ca
   if (!keeps || row == view->stacks.end() || !row->second.inputs) co_return view;
   const ReadUpload read = std::bind_front(&ContainerService::read_upload, &call.service);
   auto whole = std::make_shared<container::State>(*view);
-  CO_TRY(auto inputs,
-         co_await inline_inputs(row->first, *row->second.inputs, read, call.options.secrets));
+  CO_TRY(auto inputs, co_await inline_inputs(row->first, *row->second.inputs, read,
+                                             call.options.secrets, call.options.worker));
   whole->stacks.at(row->first).inputs = std::move(inputs);
   co_return whole;
 }
