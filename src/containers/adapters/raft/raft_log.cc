@@ -94,7 +94,8 @@ Task<core::Result<Index>> RaftLog::append(std::vector<std::string> batch, ports:
   if (!standing.leader) {
     co_return core::fail(
         Errc::unavailable,
-        "this node knows of no leader; the cluster may be holding an election or have no quorum");
+        "this node knows of no leader; the cluster may be holding an election or have no quorum: "
+        "retry in a few seconds, and check that a majority of the voters is running");
   }
   auto task = standing.is_leader ? parts_->propose(std::move(encoded), space)
                                  : parts_->forward(*standing.leader, std::move(encoded), space);

@@ -24,7 +24,8 @@ unsigned milliseconds(core::Time time) {
 }
 
 auto not_the_leader() {
-  return core::fail(Errc::unavailable, "this node is not the leader");
+  return core::fail(Errc::unavailable,
+                    "the cluster is electing a new leader; retry in a few seconds");
 }
 
 auto lost_the_lead() {

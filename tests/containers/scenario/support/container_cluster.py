@@ -147,7 +147,8 @@ class ContainerNode:
             answer = requests.request(method, self.url + path, json=body, timeout=20)
             if answer.status_code == status:
                 return answer.json()
-            assert "knows of no leader" in answer.text and time.monotonic() < deadline, f"{path}: {answer.text}"
+            is_election = "knows of no leader" in answer.text or "electing a new leader" in answer.text
+            assert is_election and time.monotonic() < deadline, f"{path}: {answer.text}"
             time.sleep(0.1)
 
     def node(self, name):
