@@ -51,8 +51,6 @@ fuzzers() {
 OTHER_STORES=tests/streams/scenario/cluster/other_stores_test.py  # Only the part `stores` installs them.
 APPLICATIONS=tests/streams/scenario/kafka/kafka_applications_test.py  # Only the part `applications` installs them.
 CONTAINERS=tests/containers/scenario
-CEPH=("$CONTAINERS"/drives/cephfs_*_test.py)  # Only the part `drives` installs Ceph.
-STORAGE=$CONTAINERS/storage  # Only the parts `storage-*` make its roots.
 PARITY=$CONTAINERS/parity
 SCENARIO_GROUPS=(node cluster kafka containers network operations volumes go-suites librdkafka)
 LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers}-{1..4}
@@ -79,9 +77,7 @@ scenario_group() {
       parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CONTAINERS/{network,operations,parity,volumes,drives,storage} ;;
     network) need "${FIREWALL_PACKAGES[@]}"; parallel_scenarios "$1" $CONTAINERS/network -m "$marks" ;;
     operations) parallel_scenarios "$1" $CONTAINERS/operations $PARITY -m "$marks" -k "not all_projects" ;;
-    volumes)
-      parallel_scenarios "$1" $CONTAINERS/{volumes,drives,storage} -m "$marks" "${CEPH[@]/#/--ignore=}" \
-        --ignore-glob="$STORAGE/*_on_ceph_test.py" --ignore=$STORAGE/stream_stack_guide_test.py ;;
+    volumes) parallel_scenarios "$1" $CONTAINERS/{volumes,drives,storage} -m "$marks and not ceph" ;;
     go-suites) parallel_scenarios "$1" $kafka/kafka_suites_test.py -m suite ;;
     librdkafka) scenarios "$1" $kafka/librdkafka_suite_test.py -m suite ;;
   esac
@@ -146,8 +142,8 @@ long_part() {
       SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release $CONTAINERS/network -m long
       ;;
     operations | volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release "$CONTAINERS/$1" -m long ;;
-    drives) need "${CEPH_PACKAGES[@]}"; scenarios release "${CEPH[@]}" -m long ;;
-    storage-*) need_storage_root "${1#storage-}"; make_packages; scenarios release $STORAGE -m long -k "${1#storage-}" ;;
+    drives) need "${CEPH_PACKAGES[@]}"; scenarios release $CONTAINERS/drives -m long ;;
+    storage-*) need_storage_root "${1#storage-}"; make_packages; scenarios release $CONTAINERS/storage -m long -k "${1#storage-}" ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;
     parity-debian-12) scenarios release $PARITY -m long ;;

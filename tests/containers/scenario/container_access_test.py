@@ -37,10 +37,10 @@ class GuardedNode(ContainerNode):
         wait_for(f"{self.name} to be ready", lambda: '"ready":true' in self.ask("/ready"), PATIENCE_SEC)
         return self
 
-    def call(self, method, path, token=None, **options):
+    def call(self, method, path, token=None, timeout=20, **options):
         shown = {"Authorization": f"Bearer {token}"} if token else {}
         return requests.request(method, self.url + path, headers=shown | options.pop("headers", {}), verify=self.ca,
-                                timeout=120 if SANITIZED else 20, **options)
+                                timeout=timeout, **options)
 
     def token(self, name, grant):
         return self.run("token", "create", name, "--grant", grant, "--api", HERE).strip()
@@ -96,8 +96,8 @@ def test_a_body_is_parsed_with_limits_and_only_after_routing_and_authorization(d
     a.start().wait_ready()
     viewer, admin = a.token("viewer", "viewer"), a.token("admin", "admin")
 
-    def send(route, token=admin, body=DEEP):
-        return a.call(*route.split(), token, data=body, headers=JSON_TYPE)
+    def send(route, token=admin, body=DEEP, **options):
+        return a.call(*route.split(), token, data=body, headers=JSON_TYPE, **options)
 
     assert send("POST /ready", None).status_code == 405
     assert [send("PUT /v1/nodes/a", token).status_code for token in (None, viewer)] == [401, 403]
@@ -108,7 +108,7 @@ def test_a_body_is_parsed_with_limits_and_only_after_routing_and_authorization(d
                   "PUT /v1/registries/x", "POST /v1/images/x/uploads", "DELETE /v1/volumes/v", "POST /v1/services/s.web/run"):
         assert send(route).status_code == 400, route
     assert "nested more than 128 levels" in send("PUT /v1/backup").text
-    assert send("PUT /v1/nodes/a", body=WIDE).status_code == 400
+    assert send("PUT /v1/nodes/a", body=WIDE, timeout=120 if SANITIZED else 20).status_code == 400
     assert send("PUT /v1/stacks/s", body=json.dumps({"compose": "services: " + "[" * 100_000})).status_code == 400
     assert a.call("GET", "/v1/nodes", viewer).status_code == 200
 

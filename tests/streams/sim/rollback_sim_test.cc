@@ -79,7 +79,8 @@ class RollbackRun {
   }
 
   /// Returns how the run ended.
-  std::string run() {
+  std::string run(Reached& counts) {
+    upgrade_.on_finalized = [&counts] { counts["upgrade"] += 1; };
     EXPECT_TRUE(world_.run_until([this] { return count_up() == kNodes; }, seconds(10)));
     upgrade_.start_within(seconds(2));
     work(20 + chance_.below(60), true);
@@ -217,10 +218,11 @@ class RollbackRun {
 TEST(RollbackSimTest, ALogThatLosesItsLastEntriesCostsNoRecordAndNoOffset) {
   Reached outcomes;
   const auto run_one = [](std::uint64_t seed, Reached& counts) {
-    counts[RollbackRun(seed).run()] += 1;
+    counts[RollbackRun(seed).run(counts)] += 1;
   };
   const std::uint64_t count = run_seeds(chosen_seeds(kSeeds), outcomes, run_one);
   if (count < kEnoughToReachAll) return;
+  EXPECT_GT(outcomes["upgrade"], 0u);
   for (const char* outcome : {"went on", "refused with a marker", "refused without a marker"}) {
     EXPECT_GT(outcomes[outcome], 0u) << "no run ended like this: " << outcome;
   }

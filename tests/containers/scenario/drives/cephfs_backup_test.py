@@ -14,7 +14,7 @@ from docker_host import run
 from drive_cluster import shell_service
 from released_binaries import may_build_a_release, releases
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(900)]
 DATABASE_VOLUME = "drive:shared/db"
 # Neither syncs. The second one records the size of the first one's file.
 COUNTER_SCRIPT = "exec 3>>/data/numbers; i=$(wc -l </data/numbers); while :; do echo $i >&3; i=$((i + 1)); sleep 0.05; done"

@@ -12,7 +12,7 @@ from ceph_lab import CACHING_WRITER, DATABASE, MOVING, ceph_lab, pinned_writer
 
 from conftest import wait_for
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(900)]
 YEARS = datetime.timedelta(days=2 * 365)
 STALL_SEC = 60
 

@@ -11,7 +11,7 @@ from systemd_node import hand_over_to_systemd
 
 from conftest import wait_for
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(900)]
 MOUNT = "/run/shared"
 SCRIPT = "trap 'sleep 3; echo finished >>/data/log; exit' TERM; echo started >>/data/log; while :; do sleep 0.1; done"
 

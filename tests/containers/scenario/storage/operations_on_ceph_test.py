@@ -10,7 +10,7 @@ from storage_lab import SYSTEMS, storage_lab
 
 from conftest import ROOT, wait_for
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(3600)]
 DISKS = "a=/dev/sdb b=/dev/sdb c=/srv/disk"
 FILE = "/mnt/clouduler/ceph/kept"
 GUIDE = (ROOT / "docs/how-to/containers-own-storage.md").read_text()

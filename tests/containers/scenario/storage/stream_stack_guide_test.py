@@ -10,7 +10,7 @@ from streams_on_storage import DATABASE, StreamStack
 
 from conftest import ROOT
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(1800)]
 GUIDE = "docs/how-to/streams-on-containers.md"
 
 

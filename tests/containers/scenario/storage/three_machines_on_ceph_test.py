@@ -6,7 +6,7 @@ from database_on_storage import INSTANCE, psql, recorded_commits
 from storage_lab import BACK_UP, DATABASE, INIT_STORAGE, PLUG_IN, PULL_PLUG, STREAMS, SYSTEMS, storage_lab
 from streams_on_storage import StreamStack, deploy_streams
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(3600)]
 
 
 class Faults:
