@@ -108,6 +108,27 @@ TEST_F(ChainWalTest, WhatFollowsAFailedAppendFailsThoughItsObjectIsThere) {
   EXPECT_EQ(user_.content(kLife), "0:a 1:e 2:f");
 }
 
+TEST_F(ChainWalTest, AppendsThatStartAfterAFailureReturnInOrder) {
+  const auto wal = user_.create(kLife);
+  const auto start_with_latency = [&](const std::string& payload, core::Time latency) {
+    faults().least_latency = faults().most_latency = latency;
+    start(*wal, payload);
+    twin_.here.world().run_for(1ms);
+  };
+  start_with_latency("a", 40ms);
+  faults().is_full = true;
+  start_with_latency("b", 4ms);
+  start_with_latency("c", 10ms);
+  twin_.here.world().run_for(3ms);
+  faults().is_full = false;
+  start(*wal, "d");  // The PUT of b has failed, and that of c is in flight.
+  twin_.here.world().run_for(10ms);
+  start(*wal, "e");
+  expect_answers({"a 0", "b full", "c full", "d full", "e full"});
+  append_all(*wal, {"f", "g"});
+  EXPECT_EQ(user_.content(kLife), "0:a 1:f 2:g");
+}
+
 TEST_F(ChainWalTest, ATrimThatOnlyAFailedAppendDeclaresKeepsTheLength) {
   const auto wal = user_.create(kLife);
   append_all(*wal, {"a", "b"});

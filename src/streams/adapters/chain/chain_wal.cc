@@ -82,12 +82,7 @@ class ChainWal::Turn {
 };
 
 ports::Task<core::Result<ports::WalRecord>> ChainWal::append(std::vector<core::Bytes> parts) {
-  if (failure_) {
-    // What failed may wait for its own turn still, and answers come in order.
-    const core::Error error = failure_->error;
-    while (!under_way_.empty()) co_await moved_.wait();
-    co_return tl::unexpected<core::Error>(error);
-  }
+  // After a failure, store() sends nothing. The append still needs a turn, to return in order.
   const Pending pending = make_pending(std::move(parts));
   const ChainHeader& header = pending.header;
   next_number_ = header.next_number();
