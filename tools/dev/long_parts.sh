@@ -102,7 +102,8 @@ scenarios_on() {
 }
 
 test_docker() {
-  scenarios_on "$1" $CONTAINERS/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
+  SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} scenarios_on "$1" \
+    $CONTAINERS/{containers,container_{partitions,handover,systemd,deploy,engine,storage,compose}}_test.py \
     $CONTAINERS/network/data_path_test.py $CONTAINERS/volumes/{existing_data,moving_data,mount_options}_test.py
 }
 
