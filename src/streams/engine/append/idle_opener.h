@@ -1,7 +1,6 @@
 #pragma once
 
-#include <set>
-
+#include "streams/engine/append/pending_releases.h"
 #include "streams/engine/append/stream_finder.h"
 #include "streams/engine/context.h"
 
@@ -12,9 +11,7 @@ namespace drivers {
 /// a change of the format level, or a transfer that ended without a move. It loads no stream.
 class IdleOpener {
  public:
-  /// `releasing`: streams that the command log was asked to close, and may still close.
-  IdleOpener(EngineContext& context, StreamFinder& finder,
-             const std::set<core::StreamId>& releasing)
+  IdleOpener(EngineContext& context, StreamFinder& finder, const PendingReleases& releasing)
       : context_(context), finder_(finder), releasing_(releasing) {}
 
   /// Does nothing if no stream is waiting, or the node has no write-ahead log. After a failure the
@@ -33,7 +30,7 @@ class IdleOpener {
 
   EngineContext& context_;
   StreamFinder& finder_;
-  const std::set<core::StreamId>& releasing_;
+  const PendingReleases& releasing_;
   bool is_due_ = true;
   bool has_released_ = false;
 };

@@ -25,8 +25,10 @@ ActiveStream* StreamOpener::if_writable(const FoundStream& found) {
   if (route_of(found).kind != stream::RouteKind::here) return nullptr;
   finder_.forget_if_stale(found.id, *found.row);
   ActiveStream& stream = context_.active.get(found.id, *found.row);
-  const bool is_open = stream.epoch != core::Epoch{} && stream.has_producers;
-  return is_open && !stream.damage ? &stream : nullptr;
+  // The stream may have been released and reopened since its last append. A recovery rejects
+  // records of the earlier epoch (rule P03).
+  const bool is_open = found.row->open && stream.epoch == found.row->epoch;
+  return is_open && stream.has_producers && !stream.damage ? &stream : nullptr;
 }
 
 ports::Task<core::Result<ActiveStream*>> StreamOpener::writable(core::StreamId id) {

@@ -1,7 +1,6 @@
 #pragma once
 
-#include <set>
-
+#include "streams/engine/append/pending_releases.h"
 #include "streams/engine/append/stream_finder.h"
 #include "streams/engine/context.h"
 
@@ -10,9 +9,7 @@ namespace drivers {
 /// Opens streams for writing: loads their producers and gets a stream epoch from the command log.
 class StreamOpener {
  public:
-  /// `releasing`: streams that the command log was asked to close, and may still close.
-  StreamOpener(EngineContext& context, StreamFinder& finder,
-               const std::set<core::StreamId>& releasing)
+  StreamOpener(EngineContext& context, StreamFinder& finder, const PendingReleases& releasing)
       : context_(context), finder_(finder), releasing_(releasing) {}
 
   /// Returns the stream if it can take an append now, and otherwise null. `found` is current.
@@ -30,7 +27,7 @@ class StreamOpener {
 
   EngineContext& context_;
   StreamFinder& finder_;
-  const std::set<core::StreamId>& releasing_;
+  const PendingReleases& releasing_;
 };
 
 }  // namespace drivers

@@ -68,7 +68,8 @@ void StreamTransfers::start() {
 /// Returns the streams with a pending transfer, and those whose release has an unknown outcome. A
 /// delayed release could lose later appends, so such a stream is released again and then reopened.
 std::vector<core::StreamId> StreamTransfers::leaving() const {
-  std::vector<core::StreamId> found(releasing_.begin(), releasing_.end());
+  std::vector<core::StreamId> found;
+  for (const auto& [id, epoch] : releasing_) found.push_back(id);
   const stream::ViewPtr view = context_.view();
   for (const auto& [id, nothing] : view->transfers) {
     if (found.size() >= kStreamsPerCommand) break;
@@ -115,7 +116,7 @@ ports::Task<core::Result<void>> StreamTransfers::hand_over(std::vector<core::Str
   for (const core::StreamId id : streams) {
     const auto stored = co_await store_all_of(id);
     if (stored) {
-      if (is_releasing(id) || context_.view()->transfers.contains(id)) ready.push_back(id);
+      if (is_leaving(id)) ready.push_back(id);
     } else if (stored.error().code == core::Errc::corrupt) {
       context_.log_line(
           "transfer canceled because records cannot be uploaded, so a stream stays here: " +
@@ -153,8 +154,7 @@ ports::Task<core::Result<void>> StreamTransfers::store_all_of(core::StreamId id)
     const ActiveStream* stream = context_.active.find(id);
     if (stream == nullptr) co_return core::Result<void>{};
     // A stream whose transfer was cancelled takes appends again, and may never be fully stored.
-    const bool is_leaving = is_releasing(id) || context_.view()->transfers.contains(id);
-    if (!is_leaving) co_return core::Result<void>{};
+    if (!is_leaving(id)) co_return core::Result<void>{};
     if (stream->is_set_aside || stream->damage) {
       co_return core::fail(core::Errc::corrupt, *stream->damage);
     }
@@ -180,19 +180,20 @@ ports::Task<core::Result<void>> StreamTransfers::release(std::vector<core::Strea
   stream::ReleaseStreams command{.life = context_.life, .of = context_.life, .streams = {}};
   const stream::ViewPtr before = context_.view();
   for (const core::StreamId id : streams) {
+    forget_released(id);
     const stream::StreamRow* row = before->find(id);
     if (row == nullptr || !context_.owns(*row)) continue;
+    if (!is_leaving(id) && !context_.is_stopping) continue;
     const ActiveStream* active = context_.active.find(id);
     if (active != nullptr && active->is_set_aside) continue;
     // The transfer was cancelled meanwhile, and the stream has appends in flight.
     if (active != nullptr && active->undo) continue;
     command.streams.push_back(release_of(id, *row, active));
   }
-  for (const core::StreamId id : streams) forget_released(id);
   if (command.streams.empty()) co_return core::Result<void>{};
   idle_opener_.note_release();
-  const std::set<core::StreamId> in_doubt = releasing_;
-  for (const stream::StreamRelease& one : command.streams) releasing_.insert(one.stream);
+  const PendingReleases in_doubt = releasing_;
+  for (const stream::StreamRelease& one : command.streams) releasing_[one.stream] = one.epoch;
   const stream::Command proposal = command;
   const auto outcome = co_await context_.ports.proposer.propose(proposal);
   // This outcome does not decide earlier releases whose outcomes are unknown.
@@ -212,6 +213,7 @@ void StreamTransfers::forget_released(core::StreamId id) {
   if (row != nullptr && context_.owns(*row)) {
     finder_.forget_if_stale(id, *row);
     if (stream::awaits_opening(*row)) idle_opener_.note_closed();
+    if (is_releasing(id) && releasing_.at(id) < row->epoch) releasing_.erase(id);
     if (row->open || row->transfer) return;  // It was not released, or it is back.
   }
   releasing_.erase(id);

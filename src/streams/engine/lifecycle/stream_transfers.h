@@ -1,10 +1,10 @@
 #pragma once
 
-#include <set>
 #include <vector>
 
 #include "streams/engine/append/append_queue.h"
 #include "streams/engine/append/idle_opener.h"
+#include "streams/engine/append/pending_releases.h"
 #include "streams/engine/lifecycle/use_keeper.h"
 
 namespace drivers {
@@ -29,8 +29,7 @@ class StreamTransfers {
   bool is_running() const { return is_running_; }
   /// Releases all open streams during a shutdown. Their records must have been uploaded.
   ports::Task<core::Result<void>> release_all();
-  /// The streams that the command log was asked to close, and may still close.
-  const std::set<core::StreamId>& releasing() const { return releasing_; }
+  const PendingReleases& releasing() const { return releasing_; }
 
  private:
   ports::Task<void> run();
@@ -40,6 +39,9 @@ class StreamTransfers {
   ports::Task<core::Result<void>> take_back(core::StreamId id);
   ports::Task<core::Result<void>> release(std::vector<core::StreamId> streams);
   bool is_releasing(core::StreamId id) const { return releasing_.contains(id); }
+  bool is_leaving(core::StreamId id) const {
+    return is_releasing(id) || context_.view()->transfers.contains(id);
+  }
   void forget_released(core::StreamId id);
 
   EngineContext& context_;
@@ -48,7 +50,7 @@ class StreamTransfers {
   UseKeeper& uses_;
   Uploader& uploader_;
   ports::Signal& wal_change_;
-  std::set<core::StreamId> releasing_;
+  PendingReleases releasing_;
   IdleOpener idle_opener_{context_, finder_, releasing_};
   bool is_running_ = false;
 };
