@@ -265,6 +265,28 @@ TEST(HttpServerOnALoopTest, AfterAStopNothingKeepsTheLoopFromEnding) {
   thread.join();  // For ever, if something does.
 }
 
+TEST(HttpServerOnALoopTest, TheDestructorServesNoPendingConnection) {
+  struct CountingHandler : TestHandler {
+    ports::Task<void> handle(ports::HttpExchange& exchange) override {
+      requests += 1;
+      return TestHandler::handle(exchange);
+    }
+    int requests = 0;
+  } handler;
+  // The server is destroyed after each step between listen() and the handler's call.
+  for (int steps = 0; handler.requests == 0; ++steps) {
+    ASSERT_LT(steps, 100);
+    boost::asio::io_context loop{1};
+    auto server = std::make_unique<HttpServer>(loop);
+    RawClient client(server->listen("127.0.0.1", 0, handler).value());
+    client.say(kEcho);
+    for (int step = 0; step < steps; ++step) loop.poll_one();
+    const int before = handler.requests;
+    server.reset();
+    ASSERT_EQ(handler.requests, before) << "after " << steps << " steps";
+  }
+}
+
 TEST_P(HttpServerTest, ADrainThatTakesTooLongCutsWhatIsLeft) {
   RawClient client(listen());
   client.say("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n");

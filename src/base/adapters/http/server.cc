@@ -81,6 +81,7 @@ struct HttpServer::State {
   std::vector<std::unique_ptr<Listening>> listening;     // Closed on threads[0], freed at the end.
   std::vector<std::shared_ptr<HttpListener>> listeners;  // Of whoever calls listen().
   std::size_t turn = 0;                                  // Of threads, for the next connection.
+  bool is_destroying = false;                            // Set after the threads have ended.
 
   ports::Task<void> accept_loop(Listening& from) {
     asio::steady_timer pause(threads[0]->io);
@@ -143,6 +144,7 @@ struct HttpServer::State {
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof unsent);
     asio::post(
         thread.io, [this, &listener, &thread, is_full, socket = std::move(socket)]() mutable {
+          if (is_destroying) return;
           auto connection =
               std::make_shared<Connection>(std::move(socket), thread, listener, shared, is_full);
           ports::spawn(thread.io.get_executor(), Connection::run(std::move(connection)));
@@ -165,6 +167,9 @@ HttpServer::HttpServer(asio::io_context& loop) : state_(std::make_unique<State>(
 HttpServer::~HttpServer() {
   for (auto& loop : state_->loops) loop->io.stop();
   for (auto& loop : state_->loops) loop->thread.join();
+  // The polls below must not start new connections, which nothing would close.
+  state_->is_destroying = true;
+  stop();
   for (auto& thread : state_->threads) {
     for (Connection* connection : thread->connections) connection->cut();
     thread->io.restart();
