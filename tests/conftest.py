@@ -9,6 +9,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 
 import pytest
@@ -247,13 +248,15 @@ def pytest_runtest_makereport(item):
 
 
 @pytest.fixture(scope="session")
-def sanitizer_reports(tmp_path_factory):
+def sanitizer_reports():
     """The folder to which all processes of the tests write what their sanitizers find."""
-    folder = tmp_path_factory.mktemp("sanitizers")
-    for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
-        os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
-    os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/base/scenario/known_leaks.txt:print_suppressions=0"
-    return folder
+    # Some processes run as other users, who cannot enter pytest's own temporary folder.
+    with tempfile.TemporaryDirectory(prefix="sanitizers-") as folder:
+        os.chmod(folder, 0o1777)
+        for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
+            os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
+        os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/base/scenario/known_leaks.txt:print_suppressions=0"
+        yield pathlib.Path(folder)
 
 
 @pytest.fixture(autouse=True)
