@@ -154,18 +154,17 @@ class Tree:
             return False
         program, tests, seeds = NOTICED_BY[path.parent.name]
         built = self.build(program)
-        broken = None
         if built.returncode:
-            print(built.stdout[-2000:])
-        else:
-            try:
-                broken = self.run(program, tests, seeds)
-                if broken is None and seeds > 1:
-                    broken = self.run(program, tests, 4 * seeds)
-            except subprocess.TimeoutExpired:
-                pass
-            except CrashError as crash:
-                print(f"{path.stem}: {crash}", flush=True)
+            self.write(before)
+            print(f"{built.stdout[-2000:]}\n{path.stem}: does not compile; bring it up to date", flush=True)
+            return False
+        broken = None
+        try:
+            broken = self.run(program, tests, seeds)
+            if broken is None and seeds > 1:
+                broken = self.run(program, tests, 4 * seeds)
+        except (subprocess.TimeoutExpired, CrashError) as error:
+            print(f"{path.stem}: {error}", flush=True)
         self.write(before)
         took = time.monotonic() - begun
         if broken is None:

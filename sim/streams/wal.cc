@@ -67,7 +67,8 @@ SimWal::Outcome SimWal::arrive(SimWalStore& store, core::Life life, Writer& writ
     log.next_position = 0;
   }
   record.location = ports::WalLocation{log.file, log.next_position, payload.size()};
-  log.records.push_back({record.sequence, log.next_position, payload, false, log.file, payload});
+  log.records.push_back({record.sequence, log.next_position, payload, false, log.file});
+  if (store.segment_bytes > 0) log.segments[log.file] += payload.view();
   log.next_position += payload.size();
   return record;
 }
@@ -270,7 +271,8 @@ void SimWalStore::forge(core::Life life, core::Bytes payload) {
   Log& log = logs_[life];
   const std::uint64_t position = log.next_position;
   log.next_position += payload.size();
-  log.records.push_back({log.next_sequence++, position, payload, false, log.file, payload});
+  log.records.push_back({log.next_sequence++, position, payload, false, log.file});
+  if (segment_bytes > 0) log.segments[log.file] += payload.view();
 }
 
 std::optional<std::string> SimWalStore::finished_segment(core::Life life,
@@ -278,13 +280,8 @@ std::optional<std::string> SimWalStore::finished_segment(core::Life life,
   const auto log = logs_.find(life);
   if (log == logs_.end()) return std::nullopt;
   CHECK(file < log->second.file);
-  std::string bytes;
-  for (const Record& record : log->second.records) {
-    if (record.file != file) continue;
-    bytes.resize(record.position);
-    bytes += record.written.view();
-  }
-  if (bytes.empty()) return std::nullopt;
+  if (std::ranges::count(log->second.records, file, &Record::file) == 0) return std::nullopt;
+  std::string bytes = log->second.segments.at(file);
   bytes.resize(std::max<std::uint64_t>(bytes.size(), segment_bytes));
   return bytes;
 }

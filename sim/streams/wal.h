@@ -33,6 +33,7 @@ class SimWalStore final : public ports::WalStore {
   /// A record that would end beyond this size starts a new segment. 0: there is only one segment.
   std::uint64_t segment_bytes = 0;
   /// The records of a finished segment as they were written, or nothing if all were trimmed.
+  /// Like a file, it keeps its trimmed records until then.
   std::optional<std::string> finished_segment(core::Life life, std::uint64_t file) const;
 
   ports::Task<core::Result<core::WalPlace>> claim(core::ClusterIdentity cluster,
@@ -84,11 +85,11 @@ class SimWalStore final : public ports::WalStore {
     core::Bytes payload;
     bool is_damaged = false;
     std::uint64_t file = 0;
-    core::Bytes written{};  // The payload before any flip().
   };
   struct Log {
     ports::WalOrigin origin;
     std::vector<Record> records;
+    std::map<std::uint64_t, std::string> segments;  // By file. Empty if `segment_bytes` is 0.
     std::uint64_t next_sequence = 0;
     std::uint64_t next_position = 0;
     std::uint64_t file = 0;

@@ -390,6 +390,7 @@ TEST_F(ChainWalTest, TheNewestDurableObjectAndTheSealStay) {
   const auto wal = user_.create(kLife);
   append_all(*wal, {"a", "b"});
   ASSERT_TRUE(user_.run(wal->trim(2)));
+  ASSERT_TRUE(user_.run(wal->trim(2)));         // No append has made the first trim durable.
   EXPECT_EQ(twin_.objects.names().size(), 4u);  // With marker and origin.
   ASSERT_TRUE(user_.run(twin_.store().take_over(kLife)));
   ASSERT_TRUE(user_.run(twin_.store().remove(kLife)));

@@ -186,7 +186,7 @@ ports::Task<core::Result<void>> StreamTransfers::release(std::vector<core::Strea
     if (!is_leaving(id) && !context_.is_stopping) continue;
     const ActiveStream* active = context_.active.find(id);
     if (active != nullptr && active->is_set_aside) continue;
-    // The transfer was cancelled meanwhile, and the stream has appends in flight.
+    // The transfer was cancelled and requested again, and appends from between are in flight.
     if (active != nullptr && active->undo) continue;
     command.streams.push_back(release_of(id, *row, active));
   }
