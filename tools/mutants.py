@@ -34,7 +34,7 @@ NOTICED_BY = {
     "volume_backups": ("containers_sim_test", "VolumeBackupSimTest.*", 1),
     "raft": ("containers_sim_test", "RaftSimTest.*", 100),
     "transactions": ("streams_sim_test", "TransactionSimTest.*", 60),
-    "kafka": ("streams_sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*:LeaderEpochTest.*:ClusterRacesTest.*", 150),
+    "kafka": ("streams_sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*:LeaderEpochTest.*:*/FirstEpochTest.*:ClusterRacesTest.*", 150),
     "cleaner": ("streams_sim_test", "CleanerTest.*:CleanerSimTest.*", 20),
     "cleaner_model": ("streams_model_test", "CleanerModelTest.*", 150),
     "chain": ("streams_system_test", "ChainWalTest.*:ChainSimulationTest.*:Hedged*", 1),
@@ -160,9 +160,9 @@ class Tree:
             return False
         broken = None
         try:
-            broken = self.run(program, tests, seeds)
-            if broken is None and seeds > 1:
-                broken = self.run(program, tests, 4 * seeds)
+            # Few seeds first, so that the scripted tests do not wait for a long simulation.
+            for count in (CALM_SEEDS, seeds, 4 * seeds) if seeds > 1 else (1,):
+                broken = broken or self.run(program, tests, count)
         except (subprocess.TimeoutExpired, CrashError) as error:
             print(f"{path.stem}: {error}", flush=True)
         self.write(before)

@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "streams/kafka/kafka_service.h"
+#include "streams/model/features.h"
 #include "tests/streams/sim/stream_cluster_world.h"
 
 // Fetches that name a leader epoch, while the partition's epoch changes.
@@ -15,9 +16,10 @@ using Fetched = kafka::FetchAnswer::Partition;
 
 class LeaderEpochTest : public StreamClusterWorld {
  protected:
-  LeaderEpochTest() {
+  explicit LeaderEpochTest(std::uint32_t level = options().newest_format) {
     for (const core::NodeId id : {kFirst, kSecond}) {
       node(id).options().kafka = "simulated:9092";
+      node(id).options().newest_format = level;
       start(id);
     }
     EXPECT_TRUE(client(kFirst).create("t"));
@@ -122,7 +124,17 @@ TEST_F(LeaderEpochTest, TheOldOwnerLeadsUntilATransferEndsAndThenNamesTheNewLead
   EXPECT_EQ(std::pair(fetched.leader->id, fetched.leader->epoch), std::pair(2, 2));
 }
 
-TEST_F(LeaderEpochTest, TheFirstAppendNeitherFencesAConsumerNorLooksLikeATruncation) {
+/// Below kOpeningAhead, a new stream has epoch 0 until its first append.
+class FirstEpochTest : public LeaderEpochTest, public testing::WithParamInterface<std::uint32_t> {
+ protected:
+  FirstEpochTest() : LeaderEpochTest(GetParam()) {}
+};
+
+INSTANTIATE_TEST_SUITE_P(Levels, FirstEpochTest,
+                         testing::Values(stream::feature::kOpeningAhead.level - 1,
+                                         StreamNodeOptions{}.newest_format));
+
+TEST_P(FirstEpochTest, TheFirstAppendNeitherFencesAConsumerNorLooksLikeATruncation) {
   const Fetched fetched =
       fetch(kFirst, 0, 0, [this] { EXPECT_TRUE(client(kFirst).append("t", "first")); });
   EXPECT_EQ(fetched.error, ErrorCode::none);
@@ -133,7 +145,7 @@ TEST_F(LeaderEpochTest, TheFirstAppendNeitherFencesAConsumerNorLooksLikeATruncat
   EXPECT_EQ(end_of(kSecond, 0).end, 2);
 }
 
-TEST_F(LeaderEpochTest, TheFirstAppendDoesNotChangeTheEpochInMetadata) {
+TEST_P(FirstEpochTest, TheFirstAppendDoesNotChangeTheEpochInMetadata) {
   drivers::KafkaService service(*node(kFirst).engine(), {});
   const auto reported = [&] {
     return world.run(kFirst, service.cluster.metadata({}))
