@@ -257,14 +257,19 @@ def sanitizer_reports():
             os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
         os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/base/scenario/known_leaks.txt:print_suppressions=0"
         yield pathlib.Path(folder)
+        fail_on_sanitizer_reports(pathlib.Path(folder))  # From the shared clusters, which stop after the last test.
 
 
 @pytest.fixture(autouse=True)
 def no_sanitizer_reports(sanitizer_reports):
     """An exit code does not tell: a race ends no process, and most of them are killed, or expected to die."""
     yield
+    fail_on_sanitizer_reports(sanitizer_reports)
+
+
+def fail_on_sanitizer_reports(folder):
     texts = []
-    for report in sanitizer_reports.iterdir():
+    for report in folder.iterdir():
         texts.append(report.read_text(errors="replace")[:20_000])
         report.unlink()
     if any("SUMMARY:" in text or "ERROR:" in text or "WARNING: Thread" in text for text in texts):

@@ -153,19 +153,19 @@ class Tree:
             print(f"{path.stem}: a source does not have its text once; bring it up to date", flush=True)
             return False
         program, tests, seeds = NOTICED_BY[path.parent.name]
-        built = self.build(program)
-        if built.returncode:
-            self.write(before)
-            print(f"{built.stdout[-2000:]}\n{path.stem}: does not compile; bring it up to date", flush=True)
-            return False
         broken = None
         try:
+            built = self.build(program)
+            if built.returncode:
+                print(f"{built.stdout[-2000:]}\n{path.stem}: does not compile; bring it up to date", flush=True)
+                return False
             # Few seeds first, so that the scripted tests do not wait for a long simulation.
             for count in (CALM_SEEDS, seeds, 4 * seeds) if seeds > 1 else (1,):
                 broken = broken or self.run(program, tests, count)
         except (subprocess.TimeoutExpired, CrashError) as error:
             print(f"{path.stem}: {error}", flush=True)
-        self.write(before)
+        finally:
+            self.write(before)
         took = time.monotonic() - begun
         if broken is None:
             print(f"{path.stem}: SURVIVES ({took:.0f} s): {why}", flush=True)

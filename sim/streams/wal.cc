@@ -59,18 +59,12 @@ SimWal::Outcome SimWal::arrive(SimWalStore& store, core::Life life, Writer& writ
     if (is_refused) writer.failing = core::Error{Errc::unavailable, wal_name_of(life) + " refused"};
   }
   if (writer.failing) return tl::unexpected<core::Error>(*writer.failing);
-  ports::WalRecord record;
-  record.sequence = log.next_sequence++;
   const std::uint64_t end = log.next_position + payload.size();
   if (store.segment_bytes > 0 && log.next_position > 0 && end > store.segment_bytes) {
     log.file += 1;
     log.next_position = 0;
   }
-  record.location = ports::WalLocation{log.file, log.next_position, payload.size()};
-  log.records.push_back({record.sequence, log.next_position, payload, false, log.file});
-  if (store.segment_bytes > 0) log.segments[log.file] += payload.view();
-  log.next_position += payload.size();
-  return record;
+  return store.store_record(log, payload);
 }
 
 ports::Task<core::Result<ports::WalRecord>> SimWal::append(std::vector<core::Bytes> parts) {
@@ -267,12 +261,18 @@ std::vector<SimWalStore::Place> SimWalStore::places() const {
   return places;
 }
 
-void SimWalStore::forge(core::Life life, core::Bytes payload) {
-  Log& log = logs_[life];
-  const std::uint64_t position = log.next_position;
-  log.next_position += payload.size();
-  log.records.push_back({log.next_sequence++, position, payload, false, log.file});
+ports::WalRecord SimWalStore::store_record(Log& log, const core::Bytes& payload) const {
+  ports::WalRecord record;
+  record.sequence = log.next_sequence++;
+  record.location = ports::WalLocation{log.file, log.next_position, payload.size()};
+  log.records.push_back({record.sequence, log.next_position, payload, false, log.file});
   if (segment_bytes > 0) log.segments[log.file] += payload.view();
+  log.next_position += payload.size();
+  return record;
+}
+
+void SimWalStore::forge(core::Life life, core::Bytes payload) {
+  store_record(logs_[life], payload);
 }
 
 std::optional<std::string> SimWalStore::finished_segment(core::Life life,

@@ -97,6 +97,7 @@ class SimWalStore final : public ports::WalStore {
     bool is_sealed = false;
   };
 
+  ports::WalRecord store_record(Log& log, const core::Bytes& payload) const;
   static std::optional<core::Bytes> bytes_at(const Log& log, const ports::WalLocation& location);
   ports::Task<void> latency();
   core::Time draw_latency();

@@ -127,6 +127,16 @@ TEST(RaftSimTest, AProposalAfterAPauseDoesNotWaitForAHeartbeat) {
   }
 }
 
+// The library would crash on the entries that a snapshot has replaced.
+TEST(RaftSimTest, ARepeatedMessageLosesItsCommittedEntries) {
+  RaftEntries log({}, 1, commands_of_term(1, 5));
+  log.compact(4, 1);
+  const AppendEntries kept = without_committed(log, 4, {1, 1, 1, 2, commands_of_term(1, 4)});
+  EXPECT_EQ(kept.previous_index, 4u);
+  EXPECT_EQ(kept.previous_term, 1u);
+  EXPECT_EQ(kept.entries.size(), 1u);
+}
+
 TEST(RaftFiltersTest, AMessageClaimsNoCommitBeyondItsEntries) {
   std::vector<RaftEntry> entries(3, RaftEntry{1, kRaftCommand, std::string(3 << 20, 'x')});
   const RaftEntries log({}, 1, std::move(entries));

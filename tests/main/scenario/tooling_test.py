@@ -269,12 +269,14 @@ def test_missing_test_hosts_are_reported_and_fail_only_ci(tmp_path, required, st
     ("kill -SEGV $$", False),
     ("kill -KILL $$", False),
     ("exit 0", False),
+    ("echo 'a_test.cc:7: Failure'; exit 1; (", False),
 ])
-def test_only_a_failed_assertion_catches_a_mutant(tmp_path, monkeypatch, program, caught):
+def test_only_a_failed_assertion_catches_a_mutant(tmp_path, monkeypatch, capsys, program, caught):
     monkeypatch.setattr(mutants, "WORK", tmp_path)
     tree = mutants.Tree(0)
     tree.build_dir.mkdir(parents=True)
-    (tree.build_dir / "build.ninja").write_text("rule copy\n  command = cp $in $out\nbuild base_model_test: copy ../../source\n")
+    (tree.build_dir / "build.ninja").write_text("rule copy\n  command = sh -n $in && cp $in $out\n"
+                                                "build base_model_test: copy ../../source\n")
     source = tree.root / "source"
     source.write_text("#!/bin/sh\nulimit -c 0\noriginal\n")
     source.chmod(0o755)
@@ -282,6 +284,7 @@ def test_only_a_failed_assertion_catches_a_mutant(tmp_path, monkeypatch, program
     mutant.parent.mkdir()
     mutant.write_text(f"A bug.\n\nsource\n<<<<\noriginal\n====\n{program}\n>>>>\n")
     assert tree.try_out(mutant) == caught
+    assert ("does not compile" in capsys.readouterr().out) == program.endswith("(")
     assert "original" in source.read_text()
 
 

@@ -16,7 +16,7 @@ using Fetched = kafka::FetchAnswer::Partition;
 
 class LeaderEpochTest : public StreamClusterWorld {
  protected:
-  explicit LeaderEpochTest(std::uint32_t level = options().newest_format) {
+  explicit LeaderEpochTest(std::uint32_t level = cluster::kNewestFormat) {
     for (const core::NodeId id : {kFirst, kSecond}) {
       node(id).options().kafka = "simulated:9092";
       node(id).options().newest_format = level;
@@ -132,7 +132,7 @@ class FirstEpochTest : public LeaderEpochTest, public testing::WithParamInterfac
 
 INSTANTIATE_TEST_SUITE_P(Levels, FirstEpochTest,
                          testing::Values(stream::feature::kOpeningAhead.level - 1,
-                                         StreamNodeOptions{}.newest_format));
+                                         cluster::kNewestFormat));
 
 TEST_P(FirstEpochTest, TheFirstAppendNeitherFencesAConsumerNorLooksLikeATruncation) {
   const Fetched fetched =
