@@ -7,6 +7,7 @@
 
 #include "base/adapters/http/client.h"
 #include "base/adapters/tls/certificate_files.h"
+#include "base/adapters/tls/certificate_names.h"
 #include "tests/base/adapters/http_fixture.h"
 #include "tests/base/support/raw_client.h"
 #include "tests/base/support/scratch.h"
@@ -210,6 +211,16 @@ TEST(TlsContextTest, WhatIsOfNoUseIsRefusedWithTheReason) {
   EXPECT_EQ(make_server_context(one.certificate, other.key).error().context,
             "the private key does not match the certificate");
   EXPECT_EQ(make_client_context("nothing").error().context, "the file contains no PEM certificate");
+}
+
+TEST(CertificateNamesTest, OnlyTheListedNamesAndAddressesMatch) {
+  const std::string pem = make_tls_pair("DNS:a.example,DNS:10.0.0.2,IP:10.0.0.1").certificate;
+  EXPECT_TRUE(certificate_has_name(pem, "a.example"));
+  EXPECT_TRUE(certificate_has_name(pem, "10.0.0.1"));
+  for (const char* other : {"b.example", ".example", "10.0.0.2", ""}) {
+    EXPECT_FALSE(certificate_has_name(pem, other)) << other;
+  }
+  EXPECT_FALSE(certificate_has_name("", "a.example"));
 }
 
 }  // namespace

@@ -120,6 +120,12 @@ void Directory::sync_or_die() const {
   if (::fsync(file_.fd()) != 0) die_of_disk("cannot sync directory", path_, errno);
 }
 
+core::Result<void> sync_file_system(const std::string& folder) {
+  const File directory = File::open(folder, O_RDONLY | O_DIRECTORY);
+  if (!directory || ::syncfs(directory.fd()) != 0) return disk_failure("cannot sync", folder);
+  return {};
+}
+
 void sync_directory_or_die(const std::string& path) {
   // What was done in it cannot be taken back, and is not lost either: whoever waits for it waits.
   for (;; ::usleep(1'000)) {

@@ -76,6 +76,9 @@ void sync_or_die(int fd, const std::string& path);
 void sync_directory_or_die(const std::string& path);
 [[noreturn]] void die_of_disk(std::string_view what, const std::string& path, int error);
 
+/// Makes everything on the file system of `folder` durable. FUSE does not pass this request on.
+core::Result<void> sync_file_system(const std::string& folder);
+
 /// Makes `path` and its missing parents, each entry durable.
 int make_directories(const std::string& path);
 

@@ -162,13 +162,6 @@ core::Result<std::string> issue_server_certificate(const Authority& authority, s
   return sign_leaf(certificate.get(), issuer);
 }
 
-bool names_host(std::string_view certificate, const std::string& host) {
-  const auto x509 = read_x509(certificate);
-  if (!x509) return false;
-  if (is_ip_address(host)) return X509_check_ip_asc(x509->get(), host.c_str(), 0) == 1;
-  return X509_check_host(x509->get(), host.data(), host.size(), 0, nullptr) == 1;
-}
-
 core::Result<std::string> issue_certificate(const Authority& authority, CertificateSubject subject,
                                             std::string_view public_key, core::WallMs now) {
   TRY(const Issuer issuer, read_issuer(authority));

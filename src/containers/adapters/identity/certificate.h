@@ -55,9 +55,6 @@ core::Result<std::string> issue_server_certificate(const Authority& authority, s
                                                    const std::vector<std::string>& hosts,
                                                    core::WallMs now);
 
-/// Whether the certificate is valid for this IP address or DNS name. False if it is malformed.
-bool names_host(std::string_view certificate, const std::string& host);
-
 /// invalid: no certificate of a node. Says nothing of who signed it.
 core::Result<CertificateFacts> read_certificate(std::string_view certificate);
 

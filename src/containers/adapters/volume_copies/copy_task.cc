@@ -212,11 +212,9 @@ core::Result<void> enter_empty_staging(const CopyTask& task) {
 
 /// One syncfs() is far quicker than an fsync() of each file, but FUSE does not pass it on.
 core::Result<void> sync_staging(const std::string& staging) {
-  const File directory = File::open(staging, O_RDONLY | O_DIRECTORY);
+  TRY_VOID(sync_file_system(staging));
   struct statfs system {};
-  if (!directory || ::fstatfs(directory.fd(), &system) != 0 || ::syncfs(directory.fd()) != 0) {
-    return disk_failure("cannot sync", staging);
-  }
+  if (::statfs(staging.c_str(), &system) != 0) return disk_failure("cannot sync", staging);
   if (system.f_type != FUSE_SUPER_MAGIC) return {};
   TRY_VOID(sync_each_file(staging));
   return sync_parent_of(staging);

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/adapters/files/whole_file.h"
 #include "base/adapters/tls/certificate_names.h"
 #include "containers/adapters/ceph/setup/local_ceph_host.h"
 #include "containers/adapters/docker/exec/docker_exec.h"
@@ -23,8 +24,9 @@ bool is_name_of_node(const NodeConfig& config, const std::string& name) {
   for (const std::string& own : {config.name, config.address.host, config.api_listen.host}) {
     if (core::equal_without_case(name, own)) return true;
   }
-  return !config.api_certificate.empty() &&
-         adapters::certificate_has_name(config.api_certificate, name);
+  if (config.api_certificate.empty()) return false;
+  const auto pem = adapters::read_file(config.api_certificate);
+  return pem && *pem && adapters::certificate_has_name(**pem, name);
 }
 
 drivers::ImagePorts docker_image_ports(adapters::DockerEngine& docker,

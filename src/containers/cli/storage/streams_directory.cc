@@ -9,6 +9,7 @@
 
 #include "base/adapters/files/file_start.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/adapters/tls/certificate_names.h"
 #include "base/adapters/tls/keys.h"
 #include "base/cli/shell_quote.h"
 #include "base/cli/tell.h"
@@ -66,8 +67,9 @@ core::Result<void> update_stream_certificate(const std::string& directory,
   hosts.emplace_back("127.0.0.1");  // For the health check.
   TRY(const adapters::Authority ca, keep_or_create_ca(directory, now));
   TRY(const std::string present, read_project_file(directory, "cert.pem"));
-  const auto unnamed = std::ranges::find_if_not(
-      hosts, [&](const std::string& host) { return adapters::names_host(present, host); });
+  const auto unnamed = std::ranges::find_if_not(hosts, [&](const std::string& host) {
+    return adapters::certificate_has_name(present, host);
+  });
   if (unnamed == hosts.end()) return {};
   if (ca.key.empty()) {
     return core::fail(core::Errc::conflict,

@@ -1,6 +1,5 @@
 #include "containers/adapters/ceph/setup/ceph_daemons.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -42,13 +41,6 @@ core::Result<void> systemctl(Words words) {
 
 std::string unit_of(const std::string& kind, const std::string& id) {
   return fmt::format("ceph-{}@{}.service", kind, id);
-}
-
-/// Makes the folder, and whatever Ceph's programs wrote on its file system, survive a power cut.
-core::Result<void> sync_file_system(const std::string& folder) {
-  const File directory = File::open(folder, O_RDONLY | O_DIRECTORY);
-  if (!directory || ::syncfs(directory.fd()) != 0) return disk_failure("cannot sync", folder);
-  return {};
 }
 
 /// Starts the daemon now and at every boot.
