@@ -85,7 +85,8 @@ class Tree:
         self.root = WORK / f"tree{number}"
         self.build_dir = self.root / "build" / "release"  # As in the original: ccache knows it all.
 
-    def update(self):
+    def update(self, due):
+        """Copies the tree. The sources that the mutants in `due` change are compiled separately."""
         wanted = wanted_files()
         for name in wanted:
             target = self.root / name
@@ -103,7 +104,7 @@ class Tree:
         if not deps.is_symlink():
             deps.parent.mkdir(parents=True, exist_ok=True)
             deps.symlink_to(ROOT / "build/deps")
-        mutated = {source for path in ROOT.glob("tests/*/mutants/*/*.mutant") for source, _, _ in read(path)[1]}
+        mutated = {source for path in due for source, _, _ in read(path)[1]}
         # The same flags as the original, so that ccache has the objects.
         werror = "CLOUDULER_WERROR:BOOL=ON" in (ROOT / "build/release/CMakeCache.txt").read_text()
         subprocess.run(["cmake", "--preset", "release", "-DCLOUDULER_TESTS=ON", f"-DCLOUDULER_WERROR={werror}",
@@ -180,17 +181,18 @@ def main(names):
         print(f"mutants: no service or mutant is called {', '.join(sorted(unknown))}: see tests/*/mutants")
         return 1
     due = [path for path in every if not names or {path.stem, path.parents[2].name} & set(names)]
-    paths, programs = queue.SimpleQueue(), {NOTICED_BY[path.parent.name][0] for path in due}
+    suites = sorted({NOTICED_BY[path.parent.name] for path in due})
+    paths, programs = queue.SimpleQueue(), {program for program, _, _ in suites}
     for path in due:
         paths.put(path)
     first = Tree(0)
-    first.update()
+    first.update(due)
     for program in sorted(programs):
         built = first.build(program)
         if built.returncode:
             print(built.stdout[-3000:])
             return 1
-        everything = ":".join(tests for its, tests, _ in NOTICED_BY.values() if its == program)
+        everything = ":".join(tests for its, tests, _ in suites if its == program)
         try:
             broken = first.run(program, everything, CALM_SEEDS)
         except CrashError as crash:
@@ -201,7 +203,7 @@ def main(names):
     caught = []
 
     def work(tree):
-        tree.update()
+        tree.update(due)
         while True:
             try:
                 path = paths.get_nowait()
