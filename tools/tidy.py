@@ -194,6 +194,15 @@ def stale_mutants():
                 yield f"{path.relative_to(ROOT)}: {source} does not have its text once"
 
 
+def missing_fuzzer_inputs() -> Iterator[str]:
+    """A fuzzer does not start without its dictionary and corpus, and only the long run starts it."""
+    for fuzzer in sorted(ROOT.glob("fuzz/*/*_fuzz.cc")):
+        name = fuzzer.name.removesuffix("_fuzz.cc")
+        for pattern in (f"dictionaries/{name}.dict", f"corpus/{name}/*"):
+            if not any(path.stat().st_size for path in fuzzer.parent.glob(pattern)):
+                yield f"{fuzzer.relative_to(ROOT)}: add a non-empty file {fuzzer.parent.relative_to(ROOT)}/{pattern}"
+
+
 def wrong_exemptions():
     """The list of files that the linters skip must not gain a file, or keep a path for a new one."""
     where, exempt = EXEMPT_LIST.relative_to(ROOT), exempt_files()
@@ -207,6 +216,6 @@ def wrong_exemptions():
 
 
 if __name__ == "__main__":
-    found = [*breaches(), *stale_mutants(), *wrong_exemptions()]
+    found = [*breaches(), *stale_mutants(), *missing_fuzzer_inputs(), *wrong_exemptions()]
     print("\n".join(found))
     sys.exit(bool(found))
