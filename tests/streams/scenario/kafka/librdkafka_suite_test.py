@@ -29,6 +29,8 @@ LEFT_OUT = {
 # Of these only some parts. 0081: what asks for nothing that docs/reference/kafka.md refuses, such as assignments of partitions to nodes,
 # compression by the server, configurations of brokers and groups, ACLs. 0113: not t_max_poll_interval_exceeded, in which
 # librdkafka's close() may wait for ever after LeaveGroup was answered; in parts it takes three minutes instead of twelve.
+# 0113 can rarely time out in "subscription_variation: 1" with one consumer unassigned. See the defect of librdkafka
+# under "Consumer groups" in docs/reference/kafka.md; another member's rebalance usually hides it.
 PARTS = {
     "0081": ["do_test_" + name + ":" for name in (
         "DeleteTopics", "DeleteRecords", "DeleteGroups", "ListConsumerGroups", "ListConsumerGroupOffsets", "ListOffsets",
@@ -46,7 +48,8 @@ OF_GROUPS = ["0018", "0026", "0029", "0030", "0033", "0050", "0051", "0056", "00
 WITHOUT_ASKED_TOPICS = ["0045", "0107", "0111"]
 # 0033 deletes its topics through a consumer that allows auto-creation. If other tests delay the deletion, that
 # consumer's next Metadata request creates the topics again, and the test's later patterns match them.
-# 0040 waits 3 s for a fetch, and 0077 waits 30 s for a compaction. A node with a sanitizer needs longer while it serves other tests.
+# 0040 waits only 3 s for a fetch, and 0077 waits 30 s for the cleaner's thread, which has a low priority. With a
+# sanitizer, a node needs an otherwise idle machine for that.
 RUN_ALONE = ["0033", "0040", "0077"] if SANITIZED else ["0033"]
 
 TOPICS_PROGRAM = f"""#!{sys.executable}
