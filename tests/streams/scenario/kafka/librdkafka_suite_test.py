@@ -48,9 +48,9 @@ OF_GROUPS = ["0018", "0026", "0029", "0030", "0033", "0050", "0051", "0056", "00
 WITHOUT_ASKED_TOPICS = ["0045", "0107", "0111"]
 # 0033 deletes its topics through a consumer that allows auto-creation. If other tests delay the deletion, that
 # consumer's next Metadata request creates the topics again, and the test's later patterns match them.
-# 0040 waits only 3 s for a fetch, and 0077 waits 30 s for the cleaner's thread, which has a low priority. With a
-# sanitizer, a node needs an otherwise idle machine for that.
-RUN_ALONE = ["0033", "0040", "0077"] if SANITIZED else ["0033"]
+# With a sanitizer, three more need an otherwise idle machine: 0040 waits only 3 s for a fetch, 0055 limits the latency
+# of appends, and 0077 waits 30 s for the cleaner's thread, which has a low priority.
+RUN_ALONE = ["0033", "0040", "0055", "0077"] if SANITIZED else ["0033"]
 
 TOPICS_PROGRAM = f"""#!{sys.executable}
 # In place of Kafka's kafka-topics.sh: --bootstrap-server S --create|--alter|--delete --topic T --partitions N --config K=V ...
