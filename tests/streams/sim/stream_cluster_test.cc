@@ -398,5 +398,30 @@ TEST_F(StreamClusterTest, TwoHoldersOfTheLeaseDoTheSameOnce) {
   EXPECT_TRUE(node(kSecond).is_up() && node(kThird).is_up());
 }
 
+TEST_F(StreamClusterTest, AWalThatIsRegisteredAgainAfterACleanShutdownIsNoRollback) {
+  start(kFirst);
+  node(kSecond).start();
+  const auto nodes = [&]() -> const cluster::Nodes& { return view(kFirst).nodes; };
+  ASSERT_TRUE(world.run_until([&] { return nodes().find(kSecond) != nullptr; }, seconds(1)));
+  node(kSecond).set_log_faults({.late_requests = 100, .late_by = milliseconds(800)});
+  world.run_for(milliseconds(100));
+  node(kSecond).set_log_faults({});
+  ASSERT_TRUE(world.run_until([&] { return node(kSecond).is_up(); }, seconds(1)));
+  const core::Life life = node(kSecond).life();
+  const auto has_wal = [&] { return nodes().find(life) != nullptr; };
+  ASSERT_TRUE(world.run_until(has_wal, seconds(1)));
+
+  node(kSecond).stop();
+  ASSERT_TRUE(world.run_until([&] { return view(kSecond).nodes.find(life) == nullptr; }, seconds(1)));
+  node(kSecond).set_log_faults({.is_cut = true});  // It cannot record the end of its life.
+  ASSERT_TRUE(world.run_until([&] { return !has_wal(); }, seconds(1)));
+  ASSERT_TRUE(world.run_until(has_wal, seconds(1))) << "no delayed OpenWal arrived";
+
+  start(kThird);
+  EXPECT_EQ(node(kThird).last_error(), "");
+  EXPECT_TRUE(world.run_until([&] { return !has_wal(); }, seconds(10))) << "no takeover";
+  EXPECT_EQ(node(kFirst).last_error(), "");
+}
+
 }  // namespace
 }  // namespace sim

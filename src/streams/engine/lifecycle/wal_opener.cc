@@ -95,8 +95,12 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> WalOpener::create() {
   CO_TRY(std::unique_ptr<ports::Wal> wal, co_await context_.ports.wals.create(origin));
   CO_TRY_VOID(co_await check_generation());
   const stream::Command command = cluster::OpenWal{context_.life, context_.ports.wal_place};
-  CO_TRY(const cmdlog::Outcome outcome,
-         co_await context_.ports.proposer.propose_until_known(command));
+  auto registered = co_await context_.ports.proposer.propose(command);
+  if (!registered) {
+    may_register_late_ = true;
+    registered = co_await context_.ports.proposer.propose_until_known(command);
+  }
+  CO_TRY(const cmdlog::Outcome outcome, registered);
   if (!outcome.holds()) {
     co_return command_rejected(core::Errc::fenced, "register this node's write-ahead log",
                                outcome.verdict);
@@ -140,6 +144,12 @@ ports::Task<core::Result<void>> WalOpener::close_and_delete() {
     co_return command_rejected(core::Errc::fenced,
                                "release the write-ahead log, so it is kept for the next start",
                                outcome.verdict);
+  }
+  // Until this life has ended, a delayed OpenWal makes the command log refer to the WAL again.
+  if (may_register_late_) {
+    context_.log_line(
+        "the next start will delete the write-ahead log: its registration had to be retried");
+    co_return core::Result<void>{};
   }
   const auto archived = co_await context_.ports.archive.before_deleting();
   if (!archived) {

@@ -43,6 +43,8 @@ class WalOpener {
   Uploader& uploader_;
   ports::Signal& wal_change_;
   bool is_retrying_ = false;
+  /// The WAL's registration was retried, so an earlier attempt may still reach the command log.
+  bool may_register_late_ = false;
 };
 
 }  // namespace drivers
