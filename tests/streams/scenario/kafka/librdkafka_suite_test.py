@@ -31,6 +31,8 @@ LEFT_OUT = {
 # librdkafka's close() may wait for ever after LeaveGroup was answered; in parts it takes three minutes instead of twelve.
 # 0113 can rarely time out in "subscription_variation: 1" with one consumer unassigned. See the defect of librdkafka
 # under "Consumer groups" in docs/reference/kafka.md; another member's rebalance usually hides it.
+# That section also explains a rare count of 1,001 messages with "use_rebalance_cb: 1": librdkafka pauses a partition for
+# the callback after poll() has taken a record, but before poll() has advanced the position.
 PARTS = {
     "0081": ["do_test_" + name + ":" for name in (
         "DeleteTopics", "DeleteRecords", "DeleteGroups", "ListConsumerGroups", "ListConsumerGroupOffsets", "ListOffsets",
