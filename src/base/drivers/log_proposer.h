@@ -80,7 +80,11 @@ class LogProposer {
 
   /// Proposes again, ever more slowly, until it is known what became of `command`. For the node's
   /// own work, which waits until the log is back. Gives up only on corrupt.
-  ports::Task<core::Result<cmdlog::Outcome>> propose_until_known(Command command);
+  ///
+  /// An attempt with an unknown outcome can reach the log after this returns. If there was such an
+  /// attempt and `may_arrive_late` is not null, it is set to true.
+  ports::Task<core::Result<cmdlog::Outcome>> propose_until_known(Command command,
+                                                                 bool* may_arrive_late = nullptr);
 
   /// The newest version. Contains everything that proposals returned so far have done.
   StatePtr view() const { return replica_.state(); }

@@ -100,9 +100,12 @@ bool LogProposer<M>::may_pass(Errc code) {
 }
 
 template <cmdlog::Machine M>
-Task<core::Result<Outcome>> LogProposer<M>::propose_until_known(Command command) {
+Task<core::Result<Outcome>> LogProposer<M>::propose_until_known(Command command,
+                                                                bool* may_arrive_late) {
   for (int tries = 0;; ++tries) {
     auto outcome = co_await propose(command);
+    const bool is_unknown = !outcome && outcome.error().code == Errc::unknown;
+    if (is_unknown && may_arrive_late != nullptr) *may_arrive_late = true;
     if (outcome || is_stopped_ || !may_pass(outcome.error().code)) co_return outcome;
     co_await back_off(tries);
   }

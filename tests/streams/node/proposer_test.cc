@@ -217,6 +217,17 @@ TEST_F(ProposerTest, TheNodesOwnProposalsOutlastAnOutage) {
   EXPECT_LT(log_.appends, 60u);  // It backs off.
 }
 
+TEST_F(ProposerTest, OnlyAnAttemptWithAnUnknownOutcomeMayArriveLate) {
+  start(proposer_);
+  const stream::Command command = stream::CreateStream{.life = register_node(), .name = "a"};
+  for (const Errc error : {Errc::unavailable, Errc::full, Errc::unknown}) {
+    log_.next_append_error = error;
+    bool may_arrive_late = false;
+    ASSERT_TRUE(world_.run(kNode, proposer_.propose_until_known(command, &may_arrive_late)));
+    EXPECT_EQ(may_arrive_late, error == Errc::unknown);
+  }
+}
+
 TEST_F(ProposerTest, EntriesOfOtherNodesAreFollowed) {
   start(proposer_);
   const core::Life life = register_node();

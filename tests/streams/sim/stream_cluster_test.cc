@@ -412,7 +412,10 @@ TEST_F(StreamClusterTest, AWalThatIsRegisteredAgainAfterACleanShutdownIsNoRollba
   ASSERT_TRUE(world.run_until(has_wal, seconds(1)));
 
   node(kSecond).stop();
-  ASSERT_TRUE(world.run_until([&] { return view(kSecond).nodes.find(life) == nullptr; }, seconds(1)));
+  const auto has_released = [&] {
+    return node(kSecond).proposer() != nullptr && view(kSecond).nodes.find(life) == nullptr;
+  };
+  ASSERT_TRUE(world.run_until(has_released, seconds(1)));
   node(kSecond).set_log_faults({.is_cut = true});  // It cannot record the end of its life.
   ASSERT_TRUE(world.run_until([&] { return !has_wal(); }, seconds(1)));
   ASSERT_TRUE(world.run_until(has_wal, seconds(1))) << "no delayed OpenWal arrived";

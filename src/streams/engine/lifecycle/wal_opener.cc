@@ -95,12 +95,8 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> WalOpener::create() {
   CO_TRY(std::unique_ptr<ports::Wal> wal, co_await context_.ports.wals.create(origin));
   CO_TRY_VOID(co_await check_generation());
   const stream::Command command = cluster::OpenWal{context_.life, context_.ports.wal_place};
-  auto registered = co_await context_.ports.proposer.propose(command);
-  if (!registered) {
-    may_register_late_ = true;
-    registered = co_await context_.ports.proposer.propose_until_known(command);
-  }
-  CO_TRY(const cmdlog::Outcome outcome, registered);
+  CO_TRY(const cmdlog::Outcome outcome,
+         co_await context_.ports.proposer.propose_until_known(command, &may_register_late_));
   if (!outcome.holds()) {
     co_return command_rejected(core::Errc::fenced, "register this node's write-ahead log",
                                outcome.verdict);
