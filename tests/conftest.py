@@ -30,6 +30,7 @@ PATIENCE_SEC = 90
 # `./dev test long` runs all on binaries with sanitizers, once with more threads than two cores suggest.
 NETWORK_THREADS = {"network_threads": os.environ["SCENARIO_NETWORK_THREADS"]} if "SCENARIO_NETWORK_THREADS" in os.environ else {}
 SANITIZED = "SCENARIO_SANITIZED" in os.environ
+THREAD_SANITIZED = os.environ.get("SCENARIO_SANITIZED") == "thread"
 
 pytest_plugins = ["tiers", "quarantine", "pytester"]
 

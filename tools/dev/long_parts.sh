@@ -161,8 +161,8 @@ long_part() {
     mutants-containers) mutants containers ;;
     sanitize-streams) unit_tests clang all base streams ;;
     sanitize-containers) unit_tests clang all containers main ;;
-    asan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=1 scenario_group clang "${1#asan-}" ;;
-    tsan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=1 SCENARIO_NETWORK_THREADS=2 scenario_group tsan "${1#tsan-}" ;;
+    asan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=address scenario_group clang "${1#asan-}" ;;
+    tsan-*) SCENARIO_WORKERS=${SCENARIO_WORKERS:-2} SCENARIO_SANITIZED=thread SCENARIO_NETWORK_THREADS=2 scenario_group tsan "${1#tsan-}" ;;
     *) die "the long run has no part '$1'; use one of: ${LONG_PARTS[*]}" ;;
   esac
 }

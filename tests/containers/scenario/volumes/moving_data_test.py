@@ -13,7 +13,7 @@ import tarfile
 
 import pytest
 import requests
-from conftest import BINARY, SANITIZED, wait_for
+from conftest import BINARY, THREAD_SANITIZED, wait_for
 from container_cluster import PATIENCE_SEC, ContainerCluster
 from docker_host import IMAGE, Network
 
@@ -368,7 +368,7 @@ def test_a_move_survives_kills_of_the_command_and_of_a_daemon(lab, victim, step)
     stack = f"{victim}-{step}"
     home, away = lab.deploy(stack, ["data:/data"])
     # Each step must last long enough for the kill. ThreadSanitizer copies only a few MiB per second.
-    bulk = os.urandom(1 << 20) * (50 if SANITIZED else 300)
+    bulk = os.urandom(1 << 20) * (50 if THREAD_SANITIZED else 300)
     (directory(home, f"{stack}_data") / "bulk").write_bytes(bulk)
     marks = assert_has_all_marks(lab, stack, 0)
     move = ("volume", "move", f"{stack}_data", "--to", away.name)
