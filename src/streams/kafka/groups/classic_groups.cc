@@ -216,6 +216,12 @@ ports::Task<kafka::LeaveGroupAnswer> ClassicGroups::leave(kafka::LeaveGroupReque
   if (found.entry) {
     (void)found.entry->group.tick(timers_.now());
     found.entry->moved.notify_all();
+    // If members remain, their rebalance stores the group.
+    const auto stored = co_await shards_.store_if_emptied(found.shard, found.entry);
+    if (!stored) {
+      answer.error = ErrorCode::not_coordinator;
+      answer.members.clear();
+    }
   }
   co_return answer;
 }

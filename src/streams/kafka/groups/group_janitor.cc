@@ -4,7 +4,6 @@
 
 #include "base/drivers/slice.h"
 #include "base/ports/concurrency.h"
-#include "streams/model/groups/classic_record.h"
 #include "streams/node/topics/marker_keeper.h"
 
 namespace drivers {
@@ -56,14 +55,8 @@ ports::Task<void> GroupJanitor::look_after(GroupShardPtr shard) {
     const bool is_empty =
         !entry->has_members() && entry->group.state() == stream::GroupState::empty;
     if (!is_empty) entry->used_ms = shards_.wall_now();
-    const bool is_new = !entry->consumers && entry->group.generation() != entry->stored_generation;
-    if (is_empty && is_new && !entry->is_storing) {
-      entry->is_storing = true;
-      const std::int32_t generation = entry->group.generation();
-      const auto done =
-          co_await shards_.store(shard, stream::record_of(entry->group, shards_.wall_now()));
-      entry->is_storing = false;
-      if (done) entry->stored_generation = generation;
+    if (entry->has_become_empty() && !entry->is_storing) {
+      (void)co_await shards_.store_if_emptied(shard, entry);
     }
     if (!shard->lost.unreadable.empty()) continue;  // The group may have been used since.
     const auto age_ms = shards_.wall_now() - entry->used_ms;

@@ -44,6 +44,11 @@ struct GroupEntry {
     return !has_members() && !group.has_pending() && commits_in_flight == 0 &&
            group.state() == stream::GroupState::empty;
   }
+  /// Whether a classic group has become empty since it was last stored.
+  bool has_become_empty() const {
+    return !consumers && group.state() == stream::GroupState::empty &&
+           group.generation() != stored_generation;
+  }
 
   stream::Group group;
   std::shared_ptr<stream::ConsumerGroup> consumers;  // Null: the classic `group` applies.

@@ -212,6 +212,20 @@ ports::Task<core::Result<void>> GroupShards::store(GroupShardPtr shard,
   co_return core::Result<void>{};
 }
 
+ports::Task<core::Result<void>> GroupShards::store_if_emptied(GroupShardPtr shard,
+                                                              GroupEntryPtr entry) {
+  while (entry->has_become_empty() && entry->is_storing) co_await entry->moved.wait();
+  // A record of a deleted group would recreate it.
+  if (!entry->has_become_empty() || !shard->contains(*entry)) co_return core::Result<void>{};
+  entry->is_storing = true;
+  const std::int32_t generation = entry->group.generation();
+  const auto done = co_await store(shard, stream::record_of(entry->group, wall_now()));
+  entry->is_storing = false;
+  if (done) entry->stored_generation = generation;
+  entry->moved.notify_all();
+  co_return done;
+}
+
 /// Writes a snapshot of the ledger and trims the records before it, so that loading stays short.
 /// Nothing else is stored meanwhile.
 ports::Task<void> GroupShards::rewrite(GroupShardPtr shard) {

@@ -41,6 +41,8 @@ class GroupShards {
   bool is_mine(const GroupShard& shard) const;
 
   ports::Task<core::Result<void>> store(GroupShardPtr shard, stream::GroupRecord record);
+  /// Stores a classic group that has become empty, after its record in flight, if there is one.
+  ports::Task<core::Result<void>> store_if_emptied(GroupShardPtr shard, GroupEntryPtr entry);
   ports::Task<void> rewrite(GroupShardPtr shard);
   /// A request that arrives while the removal is being stored finds no group, or creates a new one.
   ports::Task<core::Result<void>> remove_group(GroupShardPtr shard, std::string name);

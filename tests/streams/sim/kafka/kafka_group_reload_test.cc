@@ -59,6 +59,23 @@ class GroupReloadTest : public ReloadWorld {
   kafka::ConsumerHeartbeatAnswer beat(const kafka::ConsumerHeartbeatRequest& request) {
     return run(front->groups.consumers.beat(request, {"client"}));
   }
+  /// Joins the classic group "g", and returns the request that completes the rebalance.
+  kafka::SyncGroupRequest join_alone() {
+    const auto joined = run(front->groups.classic.join(join_of("g"), 3, {"client"}));
+    kafka::SyncGroupRequest sync;
+    sync.group = "g";
+    sync.generation = joined.generation;
+    sync.member = joined.member;
+    sync.assignments = {{joined.member, "all"}};
+    return sync;
+  }
+  ErrorCode leave(const std::string& member) {
+    return run(front->groups.classic.leave({"g", {{member, std::nullopt}}})).error;
+  }
+  std::string state_after_restart() {
+    restart();
+    return run(front->groups.admin.describe({{"g"}}, 5)).at(0).state;
+  }
   /// The internal stream that stores the group.
   const stream::StreamRow& stream_of(const std::string& group) {
     const auto id = run(front->groups.shards.stream_of(group));
@@ -106,21 +123,33 @@ TEST_F(GroupReloadTest, AGroupThatCommitsOnlyInTransactionsKeepsItsOffsetsAfterA
 }
 
 TEST_F(GroupReloadTest, AStreamIsRewrittenWhileOneOfItsGroupsRebalances) {
-  const auto first = run(front->groups.classic.join(join_of("g"), 3, {"client"}));
-  kafka::SyncGroupRequest sync;
-  sync.group = "g";
-  sync.generation = first.generation;
-  sync.member = first.member;
-  sync.assignments = {{first.member, "all"}};
+  const kafka::SyncGroupRequest sync = join_alone();
   ASSERT_EQ(run(front->groups.classic.sync(sync)).assignment, "all");
   kafka::JoinGroupRequest again = join_of("g");
-  again.member = first.member;
+  again.member = sync.member;
   // The leader starts the next generation and never completes it.
-  ASSERT_GT(run(front->groups.classic.join(again, 3, {"client"})).generation, first.generation);
+  ASSERT_GT(run(front->groups.classic.join(again, 3, {"client"})).generation, sync.generation);
   EXPECT_TRUE(rewrite());
   restart();
   EXPECT_EQ(run(front->groups.classic.sync(sync)).assignment, "all")
       << "the last complete generation";
+}
+
+TEST_F(GroupReloadTest, TheLastMemberDoesNotReturnAfterItHasLeft) {
+  const kafka::SyncGroupRequest sync = join_alone();
+  ASSERT_EQ(run(front->groups.classic.sync(sync)).error, ErrorCode::none);
+  ASSERT_EQ(leave(sync.member), ErrorCode::none);
+  EXPECT_EQ(state_after_restart(), "Empty");
+}
+
+TEST_F(GroupReloadTest, ADepartureThatCannotBeStoredFailsAndIsStoredLater) {
+  const kafka::SyncGroupRequest sync = join_alone();
+  ASSERT_EQ(run(front->groups.classic.sync(sync)).error, ErrorCode::none);
+  wals.faults().unavailable = 100;
+  EXPECT_EQ(leave(sync.member), ErrorCode::not_coordinator);
+  wals.faults() = {};
+  world.run_for(seconds(2));
+  EXPECT_EQ(state_after_restart(), "Empty");
 }
 
 TEST_F(GroupReloadTest, AnEarlierEpochCommitsOnlyPartitionsThatTheMemberHasOwnedSince) {
