@@ -133,7 +133,7 @@ TEST(IssuerKeysTest, PlainHttpIsAllowedOnlyOnLoopback) {
 }
 
 TEST(IssuerKeysTest, AUrlInAMessageHasNoPasswordAndNoQuery) {
-  EXPECT_EQ(url_for_messages("https://u:a@b@h:1/keys?key=c"), "https://h:1/keys");
+  EXPECT_EQ(url_for_messages("https://u:a@b@h:1/keys?key=c"), "https://***@h:1/keys");
   EXPECT_EQ(url_for_messages("https://u:a/b@h/keys?key=c"), "https://***@h/keys");
   EXPECT_EQ(url_for_messages("u:a://b@h"), "***@h");
   for (const char* url : {"https://u:a?b@h/", "https://u:a#b@h/", "https://h:1/?key=a@b"}) {

@@ -39,8 +39,8 @@ std::string url_for_messages(std::string_view url) {
     return fmt::format("{}***{}", scheme, visible.substr(std::min(at, visible.size())));
   }
   const std::size_t user_end = visible.rfind('@', visible.find('/'));
-  const std::size_t host = user_end == std::string_view::npos ? 0 : user_end + 1;
-  return fmt::format("{}{}", scheme, visible.substr(host));
+  if (user_end == std::string_view::npos) return fmt::format("{}{}", scheme, visible);
+  return fmt::format("{}***{}", scheme, visible.substr(user_end));
 }
 
 core::Result<JwksSource> jwks_source(const std::string& url, const std::string& ca_file) {

@@ -17,7 +17,7 @@
 
 namespace adapters {
 
-/// Returns `url` without its user, password and query, which can hold secrets. If the end of a
+/// Returns `url` without its query, and with `***` for its user and password. If the end of a
 /// password is ambiguous, `***` replaces all text that could be secret.
 std::string url_for_messages(std::string_view url);
 

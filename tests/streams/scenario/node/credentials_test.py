@@ -251,7 +251,7 @@ def test_an_invalid_issuers_file_stops_the_node(unstarted, tmp_path):
                              ({"public_keys": ["key.key"]}, "no PEM public key"),
                              ({"public_keys": ["short.pem"]}, "RSA with 2048"),
                              ({"jwks_url": "http://user:secret@keys.invalid/?key=secret"},
-                              "jwks_url http://keys.invalid/: must be an https:// URL"),
+                              "jwks_url http://***@keys.invalid/: must be an https:// URL"),
                              ({"public_key": "key.pem"}, "issuers[0].public_key: unknown field")):
         write_issuers(tmp_path, **settings)
         assert unstarted.node.start(wait=False).wait_exit() == 2
