@@ -34,7 +34,8 @@ CommandSpec serve_command() {
       .run = run_serve,
       .details =
           "SIGTERM or Ctrl-C shuts the node down cleanly, with exit status 0. The status is 1 if "
-          "the node was fenced, the shutdown timed out or a second signal interrupted it. All "
+          "the node was fenced, the shutdown timed out, a second signal interrupted it, or a "
+          "storage outage left records in the write-ahead log for a later recovery. All "
           "nodes of a cluster need the same --cluster-id, storage locations and heartbeat, node "
           "timeout and lease settings."};
 }
