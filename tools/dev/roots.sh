@@ -105,14 +105,20 @@ need_root() {
   mv "$dir.making" "$dir"
 }
 
+# install_in ROOT PACKAGE...: the scripts of some packages need /proc.
+install_in() {
+  local log
+  log=$(DEBIAN_FRONTEND=noninteractive SYSTEMD_OFFLINE=1 unshare --pid --fork --mount-proc="$1/proc" chroot "$1" \
+    sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@" && apt-get clean' sh "${@:2}" 2>&1) ||
+    die "cannot install packages in $1: $(tail -n 20 <<<"$log")"
+}
+
 # root_with_package SYSTEM FOLDER: a copy of that root, with the .deb and the tools of the scenarios.
 root_with_package() {
   need_root "$1"
   cp -a "build/tools/roots/$1" "$2"
   cp build/dist/"$(dpkg --print-architecture)"/*.deb "$2/clouduler.deb"
-  chroot "$2" sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@"' sh \
-    /clouduler.deb curl python3 busybox-static dnsmasq-base tcpdump "${NETWORK_PACKAGES[@]}" >/dev/null 2>&1 ||
-    die "cannot install the package in $2"
+  install_in "$2" /clouduler.deb curl python3 busybox-static dnsmasq-base tcpdump "${NETWORK_PACKAGES[@]}"
 }
 
 # need_storage_root SYSTEM: that root with the packages of docs/tutorials/three-machines.md, except Clouduler's.
@@ -123,8 +129,54 @@ need_storage_root() {
   say "installing Ceph in $dir"
   rm -rf --one-file-system "$dir.making"
   cp -a "build/tools/roots/$1" "$dir.making"
-  DEBIAN_FRONTEND=noninteractive chroot "$dir.making" \
-    sh -c 'apt-get update -qq && apt-get install -y -qq --no-install-recommends "$@" && apt-get clean' sh \
-    curl git "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}" >/dev/null 2>&1 || die "cannot install Ceph in $dir"
+  install_in "$dir.making" curl git "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}"
   mv "$dir.making" "$dir"
+}
+
+# The disk, kernel and initrd of a qemu guest: the storage root of Debian 13 with the packages that a real machine adds.
+need_machine_root() {
+  local dir=build/tools/roots/debian-13-machine
+  local root=$dir.making/root
+  [ "$(dpkg --print-architecture)" = amd64 ] || die "the qemu guest needs an amd64 machine"
+  need qemu-system-x86 e2fsprogs
+  need_storage_root debian-13
+  if [ -d $dir ]; then return; fi
+  say "installing a kernel in $dir"
+  rm -rf --one-file-system $dir.making
+  mkdir $dir.making
+  cp -a build/tools/roots/debian-13-ceph $root
+  echo MODULES=list | install -D -m 644 /dev/stdin $root/etc/initramfs-tools/conf.d/guest
+  printf '%s\n' virtio_{pci,blk,net} ext4 crc32c | install -D -m 644 /dev/stdin $root/usr/share/initramfs-tools/modules.d/guest
+  # The libraries are those that Clouduler's package needs. The guest cannot download them.
+  install_in $root linux-image-amd64 udev apparmor e2fsprogs socat libarchive13 libpq5 libssh2-1
+  echo '127.0.0.1 localhost' >$root/etc/hosts
+  truncate -s 0 $root/etc/{resolv.conf,machine-id}
+  rm -f $root/etc/hostname $root/var/lib/dbus/machine-id
+  # The kernel's command line sets GUEST_ADDRESS. There is no default route.
+  install /dev/stdin $root/usr/sbin/test-shell <<'END'
+#!/bin/sh -e
+ip address add "$GUEST_ADDRESS/24" dev eth0
+ip link set eth0 up
+exec socat TCP-LISTEN:2323,fork,reuseaddr EXEC:/bin/bash,nofork,stderr
+END
+  # As on a real machine, the network goes down during a shutdown.
+  cat >$root/etc/systemd/system/test-shell.service <<'END'
+[Unit]
+Wants=network.target
+Before=network.target
+[Service]
+PassEnvironment=GUEST_ADDRESS
+ExecStart=/usr/sbin/test-shell
+ExecStopPost=ip link set eth0 down
+[Install]
+WantedBy=multi-user.target
+END
+  systemctl --quiet --root $root enable test-shell.service
+  # These units only cost time.
+  systemctl --quiet --root $root mask timers.target {getty,serial-getty,modprobe}@.service \
+    {e2scrub_reap,ldconfig,ceph-crash,lvm2-monitor,nvmf-autoconnect}.service
+  cp -L $root/{vmlinuz,initrd.img} $dir.making
+  mke2fs -q -t ext4 -d $root $dir.making/disk 12G >/dev/null
+  rm -rf --one-file-system $root
+  mv $dir.making $dir
 }

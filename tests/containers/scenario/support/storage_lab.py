@@ -15,9 +15,11 @@ from docker_host import Network, run
 from fresh_system import ROOTS, FreshSystem, mirror_proxy
 from program_images import POSTGRES_IMAGE, import_postgres
 
-SYSTEMS = ("debian-12", "debian-13")
+SYSTEMS = ("debian-12", "debian-13", "debian-unstable")
 TIMEOUT_SEC = 420
 DISK_BYTES = 6 << 30
+TRIAL_BINARY = os.environ.get("CLOUDULER_STORAGE_BINARY")
+USE_PACKAGED_LIBRARIES = "echo /usr/lib/clouduler >/etc/ld.so.conf.d/clouduler.conf; ldconfig"
 INSTALL, CREATE, JOIN_B, JOIN_C, INIT_STORAGE, DATABASE, PULL_PLUG, PLUG_IN, STREAMS, BACK_UP = container_steps(
     "docs/tutorials/three-machines.md")
 # A host gets its own /dev, so it cannot see the machine's disks. The last lines do what a real system's boot does.
@@ -35,6 +37,10 @@ echo '[Unit]' >multi-user.target
 printf '[Service]\\nStandardOutput=append:/var/log/clouduler.log\\n' >clouduler-daemon.service.d/log.conf
 systemctl daemon-reload
 """
+
+
+def package_file():
+    return next((ROOT / "build/dist" / run("dpkg", "--print-architecture").strip()).glob("*.deb"))
 
 
 def in_parallel(function, items):
@@ -123,16 +129,15 @@ class StorageLab:
         return added
 
     def _install(self, host):
-        architecture = run("dpkg", "--print-architecture").strip()
-        shutil.copy(next((ROOT / "build/dist" / architecture).glob("*.deb")), host.host.dir)
+        shutil.copy(package_file(), host.host.dir)
         host.sh(f"cp {host.host.dir}/*.deb .\n{INSTALL.commands}")
-        if binary := os.environ.get("CLOUDULER_STORAGE_BINARY"):
-            self.use_binary(host, binary)
+        if TRIAL_BINARY:
+            self.use_binary(host, TRIAL_BINARY)
 
     @staticmethod
     def use_binary(host, binary):
         run("strip", "--strip-debug", "-o", host.host.dir / "clouduler", binary)
-        host.sh(f"install {host.host.dir}/clouduler /usr/bin/; echo /usr/lib/clouduler >/etc/ld.so.conf.d/clouduler.conf; ldconfig")
+        host.sh(f"install {host.host.dir}/clouduler /usr/bin/; {USE_PACKAGED_LIBRARIES}")
 
     def follow(self, step):
         """Runs a step of the tutorial, and checks what it prints."""
