@@ -63,6 +63,7 @@ class SimGuard final : public ports::FenceGuard {
                                          core::Time recovery) override;
   ports::Task<core::Result<void>> thaw(std::string run) override;
   std::optional<core::Time> deadline() const override;
+  core::Time watchdog_timeout() const override { return core::Time(0); }
 
  private:
   ports::Task<core::Result<void>> reach();

@@ -31,6 +31,7 @@ class SimHostFiles final : public ports::HostFiles {
   std::set<std::string> staged;  // Tokens of seedings in progress.
   std::map<std::string, ports::SharedUpload> uploads;  // By the path that each one seeded.
   std::map<std::string, ports::HostDrive> mounted;     // What is not in here is not there.
+  core::Time copy_time{0};                             // Of commit_seed().
   std::uint64_t generation = 1;                        // Of the node that runs here.
   std::function<bool(const std::string&)> responds = [](const std::string&) { return true; };
   /// Called with the drive and the path of each directory that prepare() provides.
@@ -100,9 +101,14 @@ class SimHostFiles final : public ports::HostFiles {
 
   ports::Task<core::Result<void>> commit_seed(std::string drive, std::string path,
                                               std::string token) override {
+    if (copy_time > core::Time(0)) co_await world_.pass(copy_time);
     CO_TRY(const std::string directory, co_await prepare(std::move(drive), std::move(path)));
     if (staged.erase(token) > 0) seeded.insert(directory);
     co_return core::Result<void>();
+  }
+
+  std::string seed_progress(const std::string& /*drive*/, const std::string& token) const override {
+    return staged.contains(token) ? "1 of 2 files" : "";
   }
 
   ports::Task<core::Result<void>> abort_seed(std::string drive, std::string path,

@@ -144,7 +144,8 @@ std::string program_help(const std::vector<CommandSpec>& commands) {
 
 bool is_internal(const CommandSpec& command) {
   return command.path == "guard" || command.path == "network-agent" ||
-         command.path == "git-worker" || command.path == "drive-worker";
+         command.path == "git-worker" || command.path == "drive-worker" ||
+         command.path == "stop-node";
 }
 
 std::string help_text(const std::vector<CommandSpec>& commands, const std::string& path) {

@@ -44,12 +44,14 @@ class SimDriveClient final : public ports::DriveMounts, public ports::StorageFen
 
   core::Time flush_takes = std::chrono::milliseconds(5);
   bool flush_fails = false;
+  bool has_lossy_mounts = false;
   bool keeps_records = true;  // False: as after an upgrade from a release without them.
 
   container::DriveStatuses statuses() const override;
   ports::Task<core::Result<void>> flush(std::string drive, std::vector<std::string> paths) override;
   ports::Task<core::Result<void>> mount(std::string drive) override;
   ports::Task<core::Result<void>> unmount(std::string drive) override;
+  bool is_lossy(const std::string& /*drive*/) const override { return has_lossy_mounts; }
 
   bool covers(const std::string& drive) const override;
   ports::Task<core::Result<void>> shut_out(std::string drive, ports::SilentNode node) override;

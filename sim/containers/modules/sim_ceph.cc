@@ -12,6 +12,11 @@ constexpr std::uint64_t kSimDiskBytes = std::uint64_t{100} << 30;
 
 }  // namespace
 
+bool SimCeph::is_up(const Osd& osd) const {
+  const SimCephMachine& machine = machines.at(osd.node);
+  return osd.is_running && machine.has_power && machine.devices.at(osd.device).osd_uuid == osd.uuid;
+}
+
 bool SimCeph::is_current(const Osd& osd) const {
   return is_up(osd) && osd.current_at && *osd.current_at <= timers_.now();
 }
@@ -37,7 +42,7 @@ void SimCeph::place_copies() {
 void SimCeph::check_copies_remain(const std::string& action) {
   std::set<std::string> hosts;
   for (const auto& [uuid, osd] : osds_) {
-    if (is_current(osd)) hosts.insert(osd.node);
+    if (is_current(osd) && !corrupt_hosts.contains(osd.node)) hosts.insert(osd.node);
   }
   if (has_file_system_ && hosts.size() < container::kMinCephCopies) {
     breach = action + " left fewer than two current copies";
@@ -55,7 +60,8 @@ core::Result<container::CephReport> SimCeph::report() {
   }
   place_copies();
   report.standby_metadata_servers = report.quorum;
-  if (has_file_system_) {
+  report.checks = checks;
+  if (has_file_system_ && awaited_client.empty()) {
     report.active_metadata_server = report.quorum.back();
     report.standby_metadata_servers.pop_back();
   }
@@ -75,6 +81,14 @@ core::Result<container::CephReport> SimCeph::report() {
   if (timers_.now() < manager_ready_at) return report;
   report.has_statistics = true;
   report.is_rebuilding = group.complete != group.acting;
+  if (!corrupt_hosts.empty()) {
+    using Need = container::InconsistentGroup::Need;
+    report.checks.push_back({"PG_DAMAGED", true});
+    report.inconsistent.push_back({"2.0", can_repair ? Need::repair : Need::review});
+    for (const auto& [uuid, osd] : osds_) {
+      if (corrupt_hosts.contains(osd.node)) std::erase(group.complete, osd.id);
+    }
+  }
   report.groups.push_back(std::move(group));
   return report;
 }
@@ -86,15 +100,41 @@ void SimCeph::exchange_disk(const std::string& node, const std::string& device) 
   facts.signatures.clear();
 }
 
+void SimCeph::swap_names(const std::string& node, const std::string& first,
+                         const std::string& second) {
+  auto& devices = machines.at(node).devices;
+  std::swap(devices.at(first), devices.at(second));
+  std::swap(devices.at(first).path, devices.at(second).path);
+}
+
+container::HostInventory SimCeph::inventory(const std::string& node,
+                                            const std::string& requested) const {
+  const SimCephMachine& machine = machines.at(node);
+  container::HostInventory inventory{.is_drive_open = machine.is_drive_open};
+  for (const auto& [name, facts] : machine.devices) {
+    const std::string& uuid = facts.osd_uuid;
+    if (uuid.empty()) continue;
+    const container::LabelledDisk disk{
+        .uuid = uuid,
+        .fsid = machine.setup.fsid,
+        .name = name,
+        .path = name,
+        .is_linked = !osds_.contains(uuid) || osds_.at(uuid).device == name};
+    if (requested == name || requested == uuid) inventory.requested = disk;
+    if (std::ranges::count(machine.setup.disks, uuid) != 0) inventory.disks[uuid] = disk;
+  }
+  return inventory;
+}
+
 void SimCeph::add_disk(const std::string& node, const container::CephDisk& disk, bool is_last) {
   if (is_last) {
-    osds_.at(disk.uuid).is_running = true;
+    if (osds_.contains(disk.uuid)) osds_.at(disk.uuid).is_running = true;
     return;
   }
   if (osds_.contains(disk.uuid)) return;
   std::uint32_t id = 0;
   while (std::ranges::any_of(osds_, [&id](const auto& one) { return one.second.id == id; })) ++id;
-  osds_[disk.uuid] = {.id = id, .node = node, .device = disk.path};
+  osds_[disk.uuid] = {.id = id, .node = node, .uuid = disk.uuid, .device = disk.path};
   SimCephMachine& machine = machines.at(node);
   container::DeviceFacts& facts = machine.devices.at(disk.path);
   if (!facts.signatures.empty()) breach = disk.path + " had data and was formatted";
@@ -136,6 +176,23 @@ core::Result<void> SimCeph::apply(const std::string& node, const CephStep& step,
     case Kind::stop_host: setup.monitor.clear(); break;
     case Kind::create_file_system: has_file_system_ = true; break;
     case Kind::remove_host: monitors_.erase(step.name); break;
+    case Kind::protect_drive: machines.at(node).is_drive_open = false; break;
+    case Kind::update_settings: settings = step.settings; break;
+    case Kind::repair_group:
+      if (!can_repair) breach = "a repair chose a copy without evidence";
+      corrupt_hosts.clear();
+      break;
+    case Kind::evict_client:
+      if (machines.at(step.node).has_power) breach = "a running host's client was evicted";
+      if (awaited_client == step.subject) awaited_client.clear();
+      break;
+    case Kind::link_disk:
+      if (osd != osds_.end()) osd->second.device = step.disk.path;
+      break;
+    case Kind::wipe_disk:
+      machines.at(node).devices.at(step.disk.path).osd_uuid.clear();
+      machines.at(node).devices.at(step.disk.path).signatures.clear();
+      break;
     case Kind::drain_disk:
       if (osd != osds_.end()) osd->second.has_weight = false;
       break;
@@ -174,13 +231,21 @@ ports::Task<core::Result<container::HostSurvey>> SimCephHost::survey(
   co_return survey;
 }
 
-ports::Task<core::Result<container::CephReport>> SimCephHost::report() {
+ports::Task<core::Result<container::HostInventory>> SimCephHost::inventory(
+    container::InventoryRequest request) {
+  co_return ceph_.inventory(node_, request.device);
+}
+
+ports::Task<core::Result<container::CephReport>> SimCephHost::report(
+    container::ReportScope /*scope*/) {
   co_await timers_.sleep_until(timers_.now() + kHalfStepTime);
   co_return ceph_.report();
 }
 
 ports::Task<core::Result<void>> SimCephHost::run(CephStep step) {
   CO_TRY_VOID(ceph_.apply(node_, step, false));
+  if (step.kind == CephStep::Kind::add_disk)
+    co_await timers_.sleep_until(timers_.now() + ceph_.format_time);
   co_await timers_.sleep_until(timers_.now() + kHalfStepTime);
   CO_TRY_VOID(ceph_.apply(node_, step, true));
   co_await timers_.sleep_until(timers_.now() + kHalfStepTime);

@@ -17,6 +17,7 @@ struct SimCephMachine {
   std::map<std::string, container::DeviceFacts> devices;
   std::map<std::string, int> formats;  // How often each device was formatted.
   bool has_power = true;
+  bool is_drive_open = false;
 };
 
 /// A Ceph cluster with one placement group. An OSD gets a current copy kRebuildTime after it is
@@ -36,23 +37,36 @@ class SimCeph {
   /// The device's OSD stops, and the device becomes a blank one.
   void exchange_disk(const std::string& node, const std::string& device);
 
+  /// Two devices without stable names swap their names. Their OSDs stop until they are linked
+  /// again.
+  void swap_names(const std::string& node, const std::string& first, const std::string& second);
+
+  container::HostInventory inventory(const std::string& node, const std::string& requested) const;
+
   std::map<std::string, SimCephMachine> machines;  // By node name.
   std::vector<container::CephRestart> restarts;
   std::uint64_t used_bytes = 0;  // Of each OSD with a copy.
   core::Time manager_ready_at{};
+  std::set<std::string> corrupt_hosts;  // Their copies are inconsistent until a repair.
+  bool can_repair = true;
+  std::vector<container::CephCheck> checks;
+  container::Texts settings;
+  std::string awaited_client;  // No metadata server is active until this client is evicted.
+  core::Time format_time{0};
   std::string breach;  // Empty: no step has endangered data.
 
  private:
   struct Osd {
     std::uint32_t id = 0;
     std::string node;
+    std::string uuid;
     std::string device;
     bool is_running = false;
     bool has_weight = true;
     std::optional<core::Time> current_at = {};  // None: it has no copy and gets none.
   };
 
-  bool is_up(const Osd& osd) const { return osd.is_running && machines.at(osd.node).has_power; }
+  bool is_up(const Osd& osd) const;
   bool is_current(const Osd& osd) const;
   void place_copies();
   void check_copies_remain(const std::string& action);
@@ -73,7 +87,9 @@ class SimCephHost final : public ports::CephHost {
   ports::Task<core::Result<container::CephSetup>> setup() override;
   ports::Task<core::Result<container::HostSurvey>> survey(
       container::SurveyRequest request) override;
-  ports::Task<core::Result<container::CephReport>> report() override;
+  ports::Task<core::Result<container::CephReport>> report(container::ReportScope scope) override;
+  ports::Task<core::Result<container::HostInventory>> inventory(
+      container::InventoryRequest request) override;
   ports::Task<core::Result<void>> run(container::CephStep step) override;
   ports::Task<core::Result<std::string>> admin_keyring() override;
   ports::Task<core::Result<container::BucketKeys>> create_bucket(std::string name) override;

@@ -42,6 +42,7 @@ std::vector<CommandSpec> stack_config_commands();
 CommandSpec restore_command();
 CommandSpec git_worker_command();
 CommandSpec drive_worker_command();
+CommandSpec stop_node_command();
 CommandSpec guard_command();
 CommandSpec network_agent_command();
 CommandSpec stack_check_command();

@@ -5,7 +5,9 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/timerfd.h>
@@ -50,6 +52,15 @@ core::Time now() {
 core::Result<void> failed(const char* what) {
   return core::fail(core::Errc::unavailable,
                     fmt::format("the guard cannot {}: {}", what, std::strerror(errno)));
+}
+
+/// Blocks SIGTERM, and returns a descriptor that receives it.
+int receive_sigterm() {
+  sigset_t set;
+  ::sigemptyset(&set);
+  ::sigaddset(&set, SIGTERM);
+  ::sigprocmask(SIG_BLOCK, &set, nullptr);
+  return ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
 /// One daemon, and what it has sent of its next request.
@@ -113,7 +124,8 @@ class Process {
     when.it_value.tv_nsec = wake.count() % 1'000'000 * 1000 + 1;
     ::timerfd_settime(timer_, TFD_TIMER_ABSTIME, &when, nullptr);
 
-    std::array<pollfd, kMostClients + 2> all{};
+    std::array<pollfd, kMostClients + 3> all{};
+    all.back() = {.fd = sigterm_, .events = POLLIN, .revents = 0};
     all[0] = {.fd = timer_, .events = POLLIN, .revents = 0};
     all[1] = {.fd = listener_, .events = POLLIN, .revents = 0};
     for (std::size_t i = 0; i < kMostClients; ++i) {
@@ -126,6 +138,8 @@ class Process {
       if (all[i + 2].revents != 0) receive(clients_[i]);
     }
     if (all[1].revents != 0) accept();
+    signalfd_siginfo signal{};
+    if (all.back().revents != 0) should_exit_ = ::read(sigterm_, &signal, sizeof signal) > 0;
   }
 
   void accept() {
@@ -183,6 +197,7 @@ class Process {
         return verdict;
       }
       case Deed::renew:
+        should_exit_ = false;
         has_news_ = board_.pass(now()) || has_news_;  // What was due before it came.
         return board_.renew(time, request.flag != 0, now());
       case Deed::look: {
@@ -193,6 +208,7 @@ class Process {
       }
       case Deed::list: list(request.flag, head); return Verdict::done;
       case Deed::freeze: return freeze(run, time, std::chrono::seconds(request.flag));
+      case Deed::watchdog: head.next = watchdog_.timeout_sec(); return Verdict::done;
       case Deed::thaw: {
         const Verdict verdict = freezes_.thaw(run, now());
         resume(run);
@@ -259,10 +275,14 @@ class Process {
   bool is_idle() const {
     const bool has_client = std::any_of(clients_.begin(), clients_.end(),
                                         [](const Client& client) { return client.socket >= 0; });
-    if (has_client || now() < idle_since_ + kIdle) return false;
-    bool runs = false;
-    board_.each([&](const Watched& run) { runs = runs || cgroups_.is_populated(run.run()); });
-    return !runs;
+    const bool is_early = now() < idle_since_ + kIdle;
+    if (has_client || (is_early && !should_exit_)) return false;
+    // Docker can still start a container in an empty cgroup, until a kill has frozen it.
+    bool may_run = false;
+    board_.each([&](const Watched& run) {
+      may_run = may_run || (is_early && run.is_doomed == 0) || cgroups_.is_populated(run.run());
+    });
+    return !may_run;
   }
 
   Board& board_;
@@ -270,6 +290,8 @@ class Process {
   const Watchdog& watchdog_;
   const int listener_;
   const int timer_;
+  const int sigterm_ = receive_sigterm();
+  bool should_exit_ = false;  // SIGTERM has arrived since the last renewal.
   Freezes freezes_;
   std::array<Client, kMostClients> clients_{};
   std::size_t next_client_ = 0;
@@ -284,10 +306,11 @@ class Process {
 /// Nobody asks it to end: what it watches would be left alone. It is the last that the system kills
 /// for want of memory, and never waits for any of its own.
 void become_hard_to_stop() {
-  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGQUIT, SIGUSR1, SIGUSR2}) {
+  for (const int number : {SIGINT, SIGHUP, SIGPIPE, SIGQUIT, SIGUSR1, SIGUSR2}) {
     ::signal(number, SIG_IGN);
   }
   std::ofstream("/proc/self/oom_score_adj") << "-1000";
+  ::prctl(PR_SET_NAME, "container-guard");  // `pkill clouduler` must not match it.
   ::setpriority(PRIO_PROCESS, 0, -20);
   // Only what it has used, which is all that it needs: proving cgroups went the same way.
   ::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);

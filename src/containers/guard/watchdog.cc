@@ -26,15 +26,22 @@ core::Result<Watchdog> Watchdog::open(const std::string& path) {
   }
   int seconds =
       static_cast<int>(std::chrono::duration_cast<std::chrono::seconds>(kPatience).count());
-  ::ioctl(watchdog.device_, WDIOC_SETTIMEOUT, &seconds);  // Some have one that cannot be changed.
+  // A device can refuse the timeout or round it. Most drivers default to a minute or less.
+  constexpr int kAssumedSeconds = 60;
+  const bool is_set = ::ioctl(watchdog.device_, WDIOC_SETTIMEOUT, &seconds) == 0;
+  const bool is_read = ::ioctl(watchdog.device_, WDIOC_GETTIMEOUT, &seconds) == 0;
+  const bool is_known = (is_set || is_read) && seconds > 0;
+  watchdog.timeout_sec_ = static_cast<std::uint32_t>(is_known ? seconds : kAssumedSeconds);
   watchdog.kick();
   return watchdog;
 }
 
-Watchdog::Watchdog(Watchdog&& other) noexcept : device_(std::exchange(other.device_, -1)) {}
+Watchdog::Watchdog(Watchdog&& other) noexcept
+    : device_(std::exchange(other.device_, -1)), timeout_sec_(other.timeout_sec_) {}
 
 Watchdog& Watchdog::operator=(Watchdog&& other) noexcept {
   std::swap(device_, other.device_);
+  std::swap(timeout_sec_, other.timeout_sec_);
   return *this;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/core/result.h"
@@ -24,6 +25,8 @@ class Watchdog {
   ~Watchdog();
 
   bool is_open() const { return device_ >= 0; }
+  /// As read back from the device. 0: there is none.
+  std::uint32_t timeout_sec() const { return timeout_sec_; }
   void kick() const;
   void disarm() const;  // Nothing is there any more that would have to end.
 
@@ -31,6 +34,7 @@ class Watchdog {
   explicit Watchdog(int device) : device_(device) {}
 
   int device_ = -1;
+  std::uint32_t timeout_sec_ = 0;
 };
 
 }  // namespace guard

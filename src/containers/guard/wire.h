@@ -15,14 +15,15 @@ namespace guard {
 constexpr std::uint32_t kWireVersion = 1;
 
 enum class Deed : std::uint32_t {
-  watch = 1,    // run, time: its grace. Answered with the cgroup parent.
-  release = 2,  // run
-  kill = 3,     // run. Answered at once: `look` tells when nothing is left.
-  renew = 4,    // time: the deadline; flag: it opens.
-  look = 5,     // run. Answered with one entry.
-  list = 6,     // flag: where to go on. Answered with entries.
-  freeze = 7,   // run, time: when it is thawed at the latest; flag: seconds of recovery.
-  thaw = 8,     // run. past: the freeze had ended already.
+  watch = 1,     // run, time: its grace. Answered with the cgroup parent.
+  release = 2,   // run
+  kill = 3,      // run. Answered at once: `look` tells when nothing is left.
+  renew = 4,     // time: the deadline; flag: it opens.
+  look = 5,      // run. Answered with one entry.
+  list = 6,      // flag: where to go on. Answered with entries.
+  freeze = 7,    // run, time: when it is thawed at the latest; flag: seconds of recovery.
+  thaw = 8,      // run. past: the freeze had ended already.
+  watchdog = 9,  // Returns Watchdog::timeout_sec() in `next`.
 };
 
 struct Request {

@@ -4,12 +4,14 @@
 
 #include "base/core/result.h"
 #include "base/ports/task.h"
+#include "containers/model/storage/ceph_settings.h"
 #include "containers/model/storage/ceph_step.h"
+#include "containers/model/storage/disk_wipe.h"
 
 namespace ports {
 
-/// Ceph's programs and files on this machine. Called from one thread. Every call returns in
-/// bounded time, and only run() waits for another call.
+/// Ceph's programs and files on this machine. Called from one thread. Only a call that reads or
+/// writes a disk can take long, and it does not delay the calls that do not.
 class CephHost {
  public:
   CephHost() = default;
@@ -23,11 +25,16 @@ class CephHost {
   /// Changes nothing. The result has an entry for each requested device.
   virtual Task<core::Result<container::HostSurvey>> survey(container::SurveyRequest request) = 0;
 
+  /// Reads the labels of disks, and changes nothing.
+  virtual Task<core::Result<container::HostInventory>> inventory(
+      container::InventoryRequest request) = 0;
+
   /// Asks Ceph now. Fails if its monitors do not respond, or if this machine has no keys.
-  virtual Task<core::Result<container::CephReport>> report() = 0;
+  virtual Task<core::Result<container::CephReport>> report(container::ReportScope scope) = 0;
 
   /// After an error the step may be partly done. Repeating it completes it, and never formats a
-  /// device whose OSD has been created.
+  /// device whose OSD has been created. A step runs while it makes progress, or until the caller is
+  /// cancelled.
   virtual Task<core::Result<void>> run(container::CephStep step) = 0;
 
   /// The text for the step install_keys on another machine.

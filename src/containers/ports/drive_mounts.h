@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,12 @@ class DriveMounts {
   /// Removes a managed mount without flushing it, and fails the calls that hang on it. Returns in
   /// bounded time. A mount whose client has died or was evicted is removed without this call.
   virtual Task<core::Result<void>> unmount(std::string drive) = 0;
+
+  /// See model/drives/lossy_mounts.h.
+  virtual bool is_lossy(const std::string& drive) const = 0;
+
+  /// If it is set, a lossy mount is removed only after this call has returned.
+  std::function<Task<void>(std::string drive)> kill_writers;
 };
 
 }  // namespace ports

@@ -66,6 +66,10 @@ class FenceGuard {
 
   /// Until when runs may go on, as far as is known here; none: no guard answers.
   virtual std::optional<core::Time> deadline() const = 0;
+
+  /// How long the machine keeps running after the guard has died, as of the last list(). 0: the
+  /// guard has no watchdog.
+  virtual core::Time watchdog_timeout() const = 0;
 };
 
 }  // namespace ports

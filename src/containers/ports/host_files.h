@@ -65,10 +65,14 @@ class HostFiles {
 
   /// Gives `path` the owner, mode and files of the private directory, durably. If another caller
   /// has seeded `path` or written to it since begin_seed(), succeeds and changes nothing there.
+  /// It has no timeout, and can be cancelled. Sets the cause `ownership_refused`.
   virtual Task<core::Result<void>> commit_seed(std::string drive, std::string path,
                                                std::string token) = 0;
 
-  /// Deletes the private directory of a seeding that failed.
+  /// The progress of a running commit_seed(), for people. Empty: unknown.
+  virtual std::string seed_progress(const std::string& drive, const std::string& token) const = 0;
+
+  /// Deletes the private directory of a seeding that failed or was cancelled.
   virtual Task<core::Result<void>> abort_seed(std::string drive, std::string path,
                                               std::string token) = 0;
 

@@ -190,28 +190,32 @@ Task<void> ContainerNode::stop() {
 // ---- when its machine goes off ---------------------------------------------------------------
 
 Task<void> ContainerNode::step_down() {
-  const std::uint32_t level = proposer_.view()->cluster.format_level;
-  if (level != 0 && level < format_of(container::StopNode())) co_return;  // Silence has to say it.
   is_stepping_down_ = true;
-  const core::Time began = ports_.timers.now();
-  while (!co_await tell_stop()) {
-    if (ports_.timers.now() > began + kStepDownPatience) co_return;  // There is nobody to take it.
-    co_await ports_.timers.sleep_until(ports_.timers.now() + kReportAgain);
-  }
+  const auto first = co_await ports::first_of(
+      announce_stop(), ports_.timers.sleep_until(ports_.timers.now() + kStepDownPatience));
+  const bool is_announced = first.index() == 0 && std::get<0>(first);
   // As unreachable, it stops all that it runs by itself, and confirms that.
+  if (!is_announced) reconciler_.give_up("the machine is shutting down");
   const core::Time until = ports_.timers.now() + longest_grace() + kStepDownPatience;
-  while (has_work() && ports_.timers.now() < until) {
+  while (ports_.timers.now() < until &&
+         (is_announced ? has_work()
+                       : std::ranges::any_of(reconciler_.found(), &container::Found::may_run))) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kStepDownLook);
   }
 }
 
-/// False: not yet. It may have started just now.
-Task<bool> ContainerNode::tell_stop() {
-  const std::optional<core::Life> life = registration_.life();
-  if (!life) co_return false;
-  Command stop = container::StopNode{.life = *life, .at_ms = ports_.timers.wall_now()};
-  const auto told = co_await proposer_.propose(std::move(stop));
-  co_return told.has_value();
+/// Retries until the command log has the stop. False: the cluster's format level lacks the command.
+Task<bool> ContainerNode::announce_stop() {
+  for (;;) {
+    const std::uint32_t level = proposer_.view()->cluster.format_level;
+    if (level != 0 && level < format_of(container::StopNode())) co_return false;
+    if (const std::optional<core::Life> life = registration_.life()) {
+      Command stop = container::StopNode{.life = *life, .at_ms = ports_.timers.wall_now()};
+      const auto proposed = co_await proposer_.propose(std::move(stop));
+      if (proposed) co_return true;
+    }
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kReportAgain);
+  }
 }
 
 core::Time ContainerNode::longest_grace() const {
@@ -325,6 +329,9 @@ container::NodeFacts ContainerNode::facts() const {
     if (is_known && view->cluster.supports(container::feature::kComposeParity)) {
       facts.network.floating = floating_ip_.facts();
     }
+  }
+  if (ports_.guard != nullptr && view->cluster.supports(container::feature::kWatchdogWait)) {
+    facts.watchdog_ms = core::ms_of(ports_.guard->watchdog_timeout());
   }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();

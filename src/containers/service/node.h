@@ -117,7 +117,7 @@ class ContainerNode final : public ContainerService {
   void update_members();
   container::NodeFacts facts() const;
   container::ProbeAnswer answer_probe() const;
-  ports::Task<bool> tell_stop();
+  ports::Task<bool> announce_stop();
   core::Time longest_grace() const;
   bool has_work() const;
   std::string foreign_drive() const;

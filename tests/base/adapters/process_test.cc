@@ -43,6 +43,13 @@ TEST(ProcessTest, OutputMayReachItsLimitButNotExceedIt) {
   EXPECT_EQ(shell("echo a; echo b >/dev/stdout", options).output, "a\nb\n");
 }
 
+TEST(ProcessTest, ABusyProgramCanOutlastItsTimeoutButAnIdleOneCannot) {
+  const RunOptions options{.timeout = std::chrono::seconds(2), .runs_while_busy = true};
+  EXPECT_TRUE(
+      shell("for i in $(seq 30); do printf %100000s; sleep 0.1; done", options).succeeded());
+  EXPECT_EQ(shell("exec sleep 60", options).end, End::timeout);
+}
+
 TEST(ProcessTest, ACancelledProgramHasAnUnknownOutcome) {
   const std::atomic<bool> cancel = true;
   EXPECT_EQ(shell("sleep 20", {.timeout = kLong, .cancel = &cancel}).error().code,

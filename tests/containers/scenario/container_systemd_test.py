@@ -55,7 +55,8 @@ def test_the_slice_of_a_container_goes_with_it(cluster):
     wait_for("no slice to be left", lambda: not run_slices(host), PATIENCE_SEC)
 
 
-def test_at_shutdown_each_container_gets_its_own_signal_and_grace_period(cluster):
+@pytest.mark.parametrize("has_daemon", [True, False], ids=["daemon", "no-daemon"])
+def test_at_shutdown_each_container_gets_its_own_signal_and_grace_period(cluster, has_daemon):
     node = cluster.first
     hand_over_to_systemd(node)
     services = [{"name": "slow", "signal": "USR1", "grace": "60s", "needs": 12},  # Longer than Docker's default of 10 s.
@@ -68,7 +69,11 @@ def test_at_shutdown_each_container_gets_its_own_signal_and_grace_period(cluster
     wait_for("both to start", lambda: log("slow") == log("late") == ["started"], PATIENCE_SEC)
     cluster.wait_at_rest()
 
+    if not has_daemon:
+        node.host.run("systemctl", "stop", "clouduler*.service")
+        assert log("slow") == ["started"]
     node.host.run("systemctl", "start", "--job-mode=replace-irreversibly", "poweroff.target", timeout=PATIENCE_SEC)
-    assert "the machine is shutting down" in node.output()
+    assert ("the machine is shutting down" in node.output()) == has_daemon
+    assert node.host.run("systemctl", "show", "--value", "--property=Result", "stop-clouduler").strip() == "success"
     assert log("slow") == ["started", "USR1", "finished"]
     assert log("late") == ["started", "USR2"]

@@ -86,4 +86,6 @@ def test_the_own_storage_is_mounted_again_and_not_set_up_again(release, docker_n
     wait_for("the quota to be set", lambda: int(os.getxattr(limited, "ceph.quota.max_bytes")) == QUOTA_BYTES)
     check_values(node, storage_values(node))
     assert f"blocklist {ADDRESSES['a']}:0/" in (node.dir / "files/ceph/blocklist").read_text()  # The release's own mount.
-    assert "storage step done" not in node.output()
+    wait_for("the new unit files", lambda: "update Ceph's systemd" in node.output())
+    assert [line.partition("storage step done: ")[2] for line in node.output().splitlines() if "storage step done" in line] == [
+        "update Ceph's settings", "update Ceph's systemd and needrestart files"]

@@ -238,6 +238,10 @@ def test_where_cgroups_are_read_only_there_is_no_guard_and_it_says_why(guarded):
 def test_a_second_guard_leaves_the_first_one_alone_and_no_signal_that_can_be_ignored_ends_it(guarded):
     pid = guarded.pid_of_guard()
     guarded.start_guard()
+    daemon = GuardClient(guarded.socket)
+    daemon.hold()
+    daemon.watch("starting")
+    daemon.socket.close()
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         subprocess.run(["kill", f"-{number}", str(pid)], check=True)
     assert GuardClient(guarded.socket).ask(guard_client.LIST)[0] == guard_client.DONE
@@ -249,6 +253,19 @@ def test_a_second_guard_leaves_the_first_one_alone_and_no_signal_that_can_be_ign
     assert "clouduler-guard/test1" in (process / "cgroup").read_text()
     if not SANITIZED:  # They make mlockall do nothing.
         assert "VmLck:\t       0 kB" not in (process / "status").read_text()
+
+
+def test_after_sigterm_the_guard_exits_as_soon_as_it_guards_nothing(guarded):
+    pid, daemon = guarded.pid_of_guard(), GuardClient(guarded.socket)
+    assert pathlib.Path(f"/proc/{pid}/comm").read_text() == "container-guard\n"
+    daemon.hold()
+    guarded.create("one", daemon.watch("one"))
+    guarded.host.docker("start", "one")
+    assert daemon.ask(guard_client.RENEW, seconds=guard_client.now() + 3)[0] == guard_client.DONE
+    daemon.socket.close()
+    os.kill(pid, signal.SIGTERM)
+    wait_for("the guard to exit before its idle minute", lambda: guarded.pid_of_guard() is None, 45)
+    assert guarded.host.docker("wait", "one") == "137"
 
 
 def test_a_watchdog_is_kicked_as_long_as_there_is_a_guard(docker_network):  # noqa: F811; Q22

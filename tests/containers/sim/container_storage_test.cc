@@ -189,6 +189,24 @@ TEST_F(ContainerStorageTest, AFailedCopyHoldsTheStartUnlessTheStorageRefusesOwne
   EXPECT_TRUE(host(where()).files().staged.empty());
 }
 
+TEST_F(ContainerStorageTest, ALongCopyShowsItsProgressAndAMoveCancelsIt) {
+  start_all();
+  for (const auto& one : hosts_) one->files().copy_time = seconds(300);
+  service().mounts = {drive()};
+  deploy();
+  ASSERT_TRUE(wait([&] { return row().seen.why.ends_with("1 of 2 files"); }));
+  const auto first = static_cast<std::uint32_t>(core::raw(row().node));
+  const std::uint32_t second = first % 3 + 1;
+  propose(container::MoveInstance{kWriter, row().epoch, NodeId{second}});
+  world_.run_for(seconds(10));
+  EXPECT_EQ(row().node, NodeId{second});
+  EXPECT_TRUE(host(first).files().staged.empty());
+  EXPECT_EQ(where(), 0u);
+  world_.run_for(seconds(300));
+  EXPECT_EQ(where(), second);
+  EXPECT_TRUE(host(first).files().seeded.empty());
+}
+
 TEST_F(ContainerStorageTest, ABindDirectoryIsCreatedAtTheFirstStartOnly) {
   start_all();
   for (const auto& one : hosts_) one->machine().missing_paths.insert("/srv/new");

@@ -97,6 +97,8 @@ def main(state, node, address, *command):
                 print(f"blocklist {client} expires 2999-01-01", file=file)
         case "ceph", *_, "osd", "dump":
             print("modified 2000-01-01", (state / "blocklist").read_text(), sep="\n")
+        case "ceph", "config" | "config-key", "dump", *_:
+            print("[]")
         case "ceph", "daemon", *_:
             print(json.dumps({"state": "active"}))
         case "ceph", "auth", "get-or-create", entity, *_:

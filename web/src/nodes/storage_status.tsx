@@ -14,6 +14,9 @@ interface Usage {
 
 interface Disk extends Usage {
   device: string
+  kernel_name?: string | null
+  path?: string | null
+  serial?: string | null
   osd: string | null
   state: string
 }
@@ -30,7 +33,7 @@ interface Storage extends Usage {
   ceph_health: string[]
 }
 
-/** Each request runs two of Ceph's programs, which wait for their timeouts if Ceph is down. */
+/** Each request runs three of Ceph's programs, which wait for their timeouts if Ceph is down. */
 const EVERY_MS = 5000
 const TIMEOUT_MS = 30_000
 const TONES: Record<string, Tone> = { up: "good", adding: "wait", removing: "wait", down: "bad" }
@@ -58,12 +61,14 @@ export function StorageStatus() {
     <Table caption="Storage disks" rows={rows} keyOf={row => row.key} empty="No disks."
       columns={[
         { title: "node", kind: "name", show: row => row.host.node },
-        { title: "device", show: row => row.device },
+        { title: "device", show: row => row.kernel_name ?? row.device },
         { title: "OSD", show: row => row.osd },
         { title: "state", show: row => <Badge tone={TONES[row.state] ?? "plain"}>{row.state}</Badge> },
         { title: "used", kind: "number", show: usageText },
         { title: "monitor", show: row => row.host.monitor },
         { title: "metadata server", show: row => row.host.metadata_server },
+        { title: "serial number", show: row => row.serial },
+        { title: "stable name", show: row => row.path },
       ]} />
   </>
 }

@@ -15,6 +15,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <fstream>
 #include <mutex>
 
 #include "base/adapters/files/file.h"
@@ -91,8 +92,8 @@ void await_program(pid_t child, const File& pipe, const RunOptions& options,
   using End = ProgramResult::End;
   // Without pidfd_open, poll() ignores the descriptor and only sleeps.
   const File exit(static_cast<int>(::syscall(SYS_pidfd_open, child, 0)));
-  const auto deadline = std::chrono::steady_clock::now() + options.timeout;
-  for (;;) {
+  auto deadline = std::chrono::steady_clock::now() + options.timeout;
+  for (std::uint64_t transferred = 0;;) {
     int status = 0;
     const pid_t ended = ::waitpid(child, &status, WNOHANG);
     if (ended < 0) {  // The kernel discards the status if SIGCHLD is ignored.
@@ -105,6 +106,11 @@ void await_program(pid_t child, const File& pipe, const RunOptions& options,
       if (fits && !WIFEXITED(status)) result.end = End::signal;
       result.status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
       return;
+    }
+    if (const std::uint64_t bytes = options.runs_while_busy ? transferred_bytes(child) : 0;
+        bytes >= transferred + kMinProgressBytes) {
+      transferred = bytes;
+      deadline = std::chrono::steady_clock::now() + options.timeout;
     }
     const bool is_cancelled = options.cancel != nullptr && *options.cancel;
     if (fits && (is_cancelled || std::chrono::steady_clock::now() > deadline)) {
@@ -175,6 +181,17 @@ void reap_abandoned_children() {
   const std::lock_guard lock(abandoned_mutex);
   std::erase_if(abandoned_children,
                 [](pid_t child) { return ::waitpid(child, nullptr, WNOHANG) != 0; });
+}
+
+std::uint64_t transferred_bytes(pid_t pid) {
+  std::ifstream file(fmt::format("/proc/{}/io", pid));
+  std::uint64_t bytes = 0;
+  std::string name;
+  for (std::uint64_t count = 0; file >> name >> count;) {
+    if (name == "rchar:" || name == "wchar:" || name == "read_bytes:" || name == "write_bytes:")
+      bytes += count;
+  }
+  return bytes;
 }
 
 std::string last_line_of(int file) {

@@ -59,7 +59,7 @@ void say(const char* level, const std::string& line) {
 
 }  // namespace
 
-StopGuard::StopGuard() {
+StopGuard::StopGuard(const char* consequence) : consequence_(consequence) {
   const sigset_t set = stop_signals();
   CHECK(::pthread_sigmask(SIG_BLOCK, &set, nullptr) == 0);
   signals_ = ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
@@ -130,9 +130,7 @@ void StopGuard::end_at_once(const std::string& why, int status) {
   if (status == kDone) {
     say("info", why);
   } else {
-    say("error", fmt::format("exiting immediately: {}. Acknowledged writes are in the write-ahead "
-                             "log and will be recovered at the next start",
-                             why));
+    say("error", fmt::format("exiting immediately: {}. {}", why, consequence_));
   }
   std::_Exit(status);
 }

@@ -23,7 +23,8 @@ namespace app {
 /// Make it before all other threads: they must not take the signals.
 class StopGuard {
  public:
-  StopGuard();
+  /// `consequence` is a literal that explains the effect of an immediate exit.
+  explicit StopGuard(const char* consequence = "");
   StopGuard(const StopGuard&) = delete;
   StopGuard& operator=(const StopGuard&) = delete;
   ~StopGuard();
@@ -42,6 +43,7 @@ class StopGuard {
   void hear(int signal);
   [[noreturn]] void end_at_once(const std::string& why, int status);
 
+  const char* const consequence_;
   int signals_ = -1;
   int done_ = -1;
   std::atomic<const char*> phase_{"shutdown to begin"};

@@ -17,6 +17,8 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/process/process.h"
 #include "containers/adapters/ceph/ceph_client.h"
+#include "containers/adapters/ceph/kernel_client.h"
+#include "containers/adapters/drives/drive_probe.h"
 #include "containers/adapters/drives/run_record.h"
 
 namespace adapters {
@@ -101,10 +103,12 @@ core::Result<void> prepare_mount_point(const std::string& path) {
   return {};
 }
 
-std::vector<std::string> kernel_command(const CephOptions& options, const std::string& path) {
+core::Result<std::vector<std::string>> kernel_command(const CephOptions& options,
+                                                      const std::string& path) {
+  TRY(const std::string mode, kernel_connection_mode(options));
   // Without noshare, the kernel reuses the client of another mount of the same file system.
-  std::string flags = fmt::format("name={},conf={},noshare,recover_session=no,ms_mode=prefer-crc",
-                                  options.user, options.config);
+  std::string flags = fmt::format("name={},conf={},noshare,recover_session=no,ms_mode={}",
+                                  options.user, options.config, mode);
   if (!options.filesystem.empty()) flags += ",mds_namespace=" + options.filesystem;
   std::vector<std::string> words{"env"};
   if (!options.keyring.empty()) words.push_back("CEPH_KEYRING=" + options.keyring);
@@ -138,6 +142,12 @@ core::Result<void> explain_mount_failure(const CephOptions& options, const std::
                     options.directory,
                     options.filesystem.empty() ? "its default file system"
                                                : "a file system named " + options.filesystem));
+  }
+  if (has("couldn't append secret option")) {
+    return core::fail(core::Errc::not_found,
+                      fmt::format("the kernel does not accept the key of client.{}; a key of the "
+                                  "type aes256k needs Linux 7.0 or later, or `ceph.client: fuse`",
+                                  options.user));
   }
   if (!has("failed to fetch mon config")) return {};
   return core::fail(core::Errc::unavailable,
@@ -187,9 +197,9 @@ core::Result<void> start_client(const CephOptions& options, CephMountRecord reco
   const std::string log = fs::path(record_file).replace_extension("log");
   const File output = File::open(log, O_RDWR | O_CREAT | O_TRUNC | O_APPEND, 0600);
   if (!output) return disk_failure("cannot create", log);
-  const auto command = record.kind == CephClientKind::fuse
-                           ? fuse_command(options, record)
-                           : kernel_command(options, record.mount.path);
+  TRY(const auto command, record.kind == CephClientKind::fuse
+                              ? fuse_command(options, record)
+                              : kernel_command(options, record.mount.path));
   TRY(record.pid, start_program(command, {.input = kNullStream,
                                           .output = output.fd(),
                                           .errors = output.fd(),
@@ -262,23 +272,32 @@ core::Result<void> unmount_ceph(const std::string& record_file) {
 
 core::Result<void> close_ceph(const std::string& record_file) {
   TRY(const auto record, read_run_record<CephMountRecord>(record_file));
-  const std::vector<MountEntry> mounts = mounts_at(record.mount.path);
-  if (mounts.empty() || mounts.back() != record.mount) return {};
-  if (::umount2(record.mount.path.c_str(), UMOUNT_NOFOLLOW) != 0) {
-    return mount_call_failure("unmount", record.mount.path);
+  if (record.client.empty()) return unmount_ceph(record_file);
+  if (const auto cause = cause_of_death(record, record.path))
+    return core::fail(core::Errc::unavailable, *cause);
+  const std::string& path = record.mount.path;
+  TRY_VOID(refuse_foreign(mounts_at(path)));
+  TRY_VOID(sync_file_system(path));
+  // A client that has lost its session can report a successful sync of data that it still caches.
+  TRY_VOID(
+      probe_drive(path, {.file = "shutdown-" + record.client.substr(record.client.rfind('/') + 1),
+                         .is_replicated = true,
+                         .is_one_off = true}));
+  if (record.kind == CephClientKind::fuse) {
+    // It writes its cache and ends its session, even if a process still uses the mount.
+    ::kill(record.pid, SIGTERM);
+    while (is_running(record)) std::this_thread::sleep_for(kMountPollInterval);
+  } else if (::umount2(path.c_str(), UMOUNT_NOFOLLOW) != 0 && errno != EBUSY) {
+    return mount_call_failure("unmount", path);
   }
-  const auto deadline = std::chrono::steady_clock::now() + kCephCloseTimeout;
-  while (is_running(record) && std::chrono::steady_clock::now() < deadline) {
-    std::this_thread::sleep_for(kMountPollInterval);
-  }
-  return {};
+  return unmount_ceph(record_file);
 }
 
-core::Result<std::optional<std::string>> unmount_dead_ceph(const std::string& path,
+core::Result<std::optional<std::string>> check_ceph_client(const std::string& path,
                                                            const std::string& record_file) {
   TRY(const auto record, read_run_record<CephMountRecord>(record_file));
   std::optional<std::string> cause = cause_of_death(record, path);
-  if (cause) TRY_VOID(unmount_ceph(record_file));
+  if (!cause && record.kind == CephClientKind::kernel) leave_dead_monitors(record.status_file);
   return cause;
 }
 

@@ -39,15 +39,13 @@ core::Result<void> mount_ceph(const CephOptions& options, const std::string& pat
 /// Discards cached writes, and needs no connection to Ceph.
 core::Result<void> unmount_ceph(const std::string& record_file);
 
-/// How long close_ceph() waits for the client to end its session.
-inline constexpr core::Time kCephCloseTimeout = std::chrono::seconds(5);
-
-/// Unmounts cleanly, so that other clients need not wait for this one's session to time out. Fails
-/// if the mount is in use.
+/// Flushes and unmounts, so that other clients need not wait for this one's session to time out.
+/// Hangs while Ceph is unreachable. After an error, writes may still be cached.
 core::Result<void> close_ceph(const std::string& record_file);
 
-/// Unmounts a mount that can never work again, and returns the reason. A stall is no such reason.
-core::Result<std::optional<std::string>> unmount_dead_ceph(const std::string& path,
+/// Returns the reason if the mount can never work again. A stall is no such reason.
+/// Makes a stalled kernel client leave a monitor that does not respond.
+core::Result<std::optional<std::string>> check_ceph_client(const std::string& path,
                                                            const std::string& record_file);
 
 }  // namespace adapters

@@ -11,6 +11,7 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/encoding/percent.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/docker/docker_events.h"
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/adapters/docker/docker_request.h"
@@ -32,6 +33,8 @@ namespace {
 
 // A list of events that says nothing for so long may be one that hangs: whoever waits looks again.
 constexpr core::Time kEventPatience = std::chrono::minutes(5);
+
+constexpr core::Time kUntilCancelled = std::chrono::days(365);
 
 // Events come in bursts. One list after this pause covers a burst.
 constexpr core::Time kEventLead = std::chrono::milliseconds(50);
@@ -153,9 +156,22 @@ Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
   const auto has_subpath = [](const auto& mount) { return !mount.subpath.empty(); };
   // In an earlier version, Docker may ignore the field and mount the whole volume.
   if (std::ranges::any_of(config.mounts, has_subpath)) version = "/v1.45";
-  CO_TRY(const DockerAnswer answer,
-         co_await api_.ask_in(version, HttpMethod::post, std::move(target), std::move(body),
-                              ports::kChangeLimit));
+  // Docker copies the image's files into the empty volumes before it responds.
+  std::vector<std::string> volumes;
+  for (const auto& mount : config.mounts) {
+    const bool is_volume = mount.kind == ports::ContainerConfig::Mount::Kind::volume;
+    if (is_volume && !mount.is_uncopied) volumes.push_back(mount.source);
+  }
+  auto request =
+      api_.ask_in(version, HttpMethod::post, std::move(target), std::move(body), kUntilCancelled);
+  auto first = co_await ports::first_of(
+      std::move(request), growth_.await_stall(std::move(volumes), ports::kChangeLimit));
+  if (first.index() != 0) {
+    co_return fail(Errc::unknown,
+                   fmt::format("Docker made no progress for {} s while creating the container",
+                               whole_seconds(ports::kChangeLimit)));
+  }
+  CO_TRY(const DockerAnswer answer, std::get<0>(std::move(first)));
   if (answer.status != 201) co_return tl::unexpected(error_of(answer));
   std::string id = text_in(answer.body, "Id");
   for (const std::string& warning : create_warnings(answer.body)) {

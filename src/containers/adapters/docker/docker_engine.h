@@ -9,6 +9,7 @@
 
 #include "base/adapters/clock/asio_timers.h"
 #include "containers/adapters/docker/docker_api.h"
+#include "containers/adapters/docker/volume_growth.h"
 #include "containers/ports/container_engine.h"
 #include "containers/ports/images.h"
 
@@ -70,6 +71,7 @@ class DockerEngine final : public ports::ContainerEngine {
   DockerApi api_;
   const std::string config_path_;
   AsioTimers clock_;
+  VolumeGrowth growth_{api_, clock_};
   std::weak_ptr<bool> network_turn_;  // Held by the frame that makes a network.
   std::uint64_t events_since_ns_;     // Later ones were not told yet. Docker keeps the last 256.
 };

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include <chrono>
+#include <filesystem>
 #include <utility>
 
 #include "base/adapters/files/file.h"
@@ -12,6 +13,7 @@
 #include "base/adapters/process/process.h"
 #include "base/adapters/tls/keys.h"
 #include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/adapters/drives/upload_files.h"
 
 namespace adapters {
@@ -37,6 +39,7 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
 DriveFiles::DriveFiles(const ports::asio::any_io_executor& executor, ports::Timers& timers,
                        DriveOptions options, const std::vector<DriveMount>& mounts)
     : executor_(executor), timers_(timers), options_(std::move(options)) {
+  options_.kill_writers = &kill_writers;
   // Only managed mounts need the directory, and they report its absence.
   if (!mounts.empty()) (void)make_directories(options_.run_dir);
   for (const DriveMount& mount : mounts) {
@@ -51,10 +54,6 @@ void DriveFiles::add(const DriveMount& mount) {
   if (added.second) added.first->second.forget_history();
 }
 
-ports::Task<void> DriveFiles::close_mounts() {
-  for (auto& [name, drive] : drives_) co_await drive.close();
-}
-
 DriveFiles::~DriveFiles() = default;
 
 ports::Task<void> DriveFiles::probe_all(core::Time wait) {
@@ -64,6 +63,7 @@ ports::Task<void> DriveFiles::probe_all(core::Time wait) {
 }
 
 ports::Task<void> DriveFiles::run() {
+  ports::spawn(executor_, remove_local(seed_folder()));
   for (;;) {
     co_await timers_.sleep_until(timers_.now() + kProbeInterval);
     reap_abandoned_children();
@@ -140,7 +140,7 @@ ports::Task<core::Result<std::string>> DriveFiles::upload_digest(std::string dri
   const DriveRequest request{.operation = DriveOperation::upload_digest, .path = path};
   DriveResponse response;
   if (drive.empty()) {
-    CO_TRY(response, co_await volume_seeder_.call(request, kSeedTimeout));
+    CO_TRY(response, co_await volume_seeder_.call(request, std::nullopt));
   } else {
     CO_TRY(response, co_await access(drive, request));
   }
@@ -158,17 +158,48 @@ ports::Task<core::Result<std::optional<std::string>>> DriveFiles::begin_seed(std
                                                                              std::string token) {
   const DriveRequest request{.operation = DriveOperation::begin_seed, .path = path, .token = token};
   CO_TRY(const DriveResponse response, co_await access(drive, request));
-  co_return response.text;
+  if (!response.text) co_return std::nullopt;
+  const auto create = [folder = seed_folder(),
+                       token]() -> core::Result<std::optional<std::string>> {
+    if (const int error = make_directories(folder))
+      return disk_failure("cannot create", folder, error);
+    TRY_VOID(create_if_missing(folder + "/" + token));
+    return folder + "/" + token;
+  };
+  auto creating = uploader_.run(create);
+  co_return co_await std::move(creating);
+}
+
+ports::Task<core::Result<void>> DriveFiles::remove_local(std::string path) {
+  return uploader_.run([path = std::move(path)] {
+    std::error_code ignored;  // The next daemon process retries.
+    std::filesystem::remove_all(path, ignored);
+    return core::Result<void>();
+  });
+}
+
+std::string DriveFiles::seed_progress(const std::string& drive, const std::string& token) const {
+  return drives_.contains(drive) ? drives_.at(drive).progress(token) : "";
 }
 
 ports::Task<core::Result<void>> DriveFiles::commit_seed(std::string drive, std::string path,
                                                         std::string token) {
-  return seed(drive, {.operation = DriveOperation::commit_seed, .path = path, .token = token});
+  const DriveRequest request{.operation = DriveOperation::commit_seed,
+                             .path = path,
+                             .token = token,
+                             .source = seed_folder() + "/" + token};
+  CO_TRY_VOID(co_await seed(drive, request));
+  co_return co_await remove_local(request.source);
 }
 
 ports::Task<core::Result<void>> DriveFiles::abort_seed(std::string drive, std::string path,
                                                        std::string token) {
-  return seed(drive, {.operation = DriveOperation::abort_seed, .path = path, .token = token});
+  const DriveRequest request{.operation = DriveOperation::abort_seed,
+                             .path = path,
+                             .token = token,
+                             .source = seed_folder() + "/" + token};
+  CO_TRY_VOID(co_await remove_local(request.source));
+  co_return co_await seed(drive, request);
 }
 
 DriveWorker& DriveFiles::binder_for(const std::string& path) {
@@ -255,7 +286,7 @@ ports::Task<core::Result<void>> DriveFiles::finish_volume_seed(std::string token
   const auto look = [record = request.record] { return exists(record); };
   auto looking = uploader_.run(look);
   CO_TRY(const bool is_incomplete, co_await std::move(looking));
-  if (is_incomplete) CO_TRY_VOID(co_await volume_seeder_.call(request, kSeedTimeout));
+  if (is_incomplete) CO_TRY_VOID(co_await volume_seeder_.call(request, std::nullopt));
   co_return core::Result<void>();
 }
 

@@ -24,9 +24,6 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   /// Adds a new drive. Earlier storage of that name is not taken for it.
   void add(const DriveMount& mount);
 
-  /// Unmounts the managed drives cleanly, for a shutdown of the machine. Returns in bounded time.
-  ports::Task<void> close_mounts();
-
   /// Starts a probe of each drive that has none running, and waits at most `wait` for the results.
   ports::Task<void> probe_all(core::Time wait);
 
@@ -42,6 +39,7 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   ports::Task<core::Result<void>> flush(std::string drive, std::vector<std::string> paths) override;
   ports::Task<core::Result<void>> mount(std::string drive) override;
   ports::Task<core::Result<void>> unmount(std::string drive) override;
+  bool is_lossy(const std::string& drive) const override { return drives_.at(drive).is_lossy(); }
 
   ports::Task<core::Result<PathState>> inspect(std::string drive, std::string path);
   /// For an absolute path on a local disk.
@@ -60,6 +58,7 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
                                               std::string token) override;
   ports::Task<core::Result<void>> abort_seed(std::string drive, std::string path,
                                              std::string token) override;
+  std::string seed_progress(const std::string& drive, const std::string& token) const override;
   ports::Task<core::Result<void>> create_once(std::string path, std::string owner,
                                               std::uint64_t version) override;
   ports::Task<core::Result<std::string>> keep(std::string content, bool is_executable) override;
@@ -73,13 +72,16 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
 
  private:
   core::Result<DriveMonitor*> find(const std::string& drive);
+  /// Docker's copy of an image's files cannot be cancelled, so it goes to this local folder first.
+  std::string seed_folder() const { return options_.keep_dir + "/image-files"; }
+  ports::Task<core::Result<void>> remove_local(std::string path);
   DriveWorker& binder_for(const std::string& path);
   ports::Task<core::Result<DriveResponse>> access(std::string drive, DriveRequest request);
   ports::Task<core::Result<void>> seed(std::string drive, DriveRequest request);
 
   ports::asio::any_io_executor executor_;
   ports::Timers& timers_;
-  const DriveOptions options_;
+  DriveOptions options_;
   MountTable mount_table_;
   std::map<std::string, DriveMonitor> drives_;
   std::map<std::string, std::string> fence_problems_;

@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <future>
 #include <span>
+#include <thread>
 
 #include "base/adapters/files/file.h"
 #include "base/core/path.h"
@@ -70,9 +72,8 @@ bool is_flushed_by_syncfs(const File& root) {
   return type == "ceph" || type == "nfs" || type == "nfs4";
 }
 
-}  // namespace
-
-core::Result<void> flush_path(const std::string& root, const std::string& path) {
+core::Result<void> flush_with(const std::string& root, const std::string& path,
+                              bool may_sync_mount) {
   std::vector<std::string> route;
   for (const auto& part : std::filesystem::path(path)) {
     if (part == ".." || part == "/") {
@@ -82,9 +83,38 @@ core::Result<void> flush_path(const std::string& root, const std::string& path) 
   }
   const File directory = File::open(root, O_RDONLY | O_DIRECTORY);
   if (!directory) return disk_failure("cannot open", root);
-  if (!is_flushed_by_syncfs(directory)) return sync_entries(directory, root, route, 0);
+  if (!may_sync_mount || !is_flushed_by_syncfs(directory))
+    return sync_entries(directory, root, route, 0);
   if (::syncfs(directory.fd()) != 0) return disk_failure("cannot sync", root);
   return {};
+}
+
+}  // namespace
+
+core::Result<void> flush_path(const std::string& root, const std::string& path) {
+  return flush_with(root, path, true);
+}
+
+core::Result<void> flush_path_promptly(const std::string& root, const std::string& path) {
+  if (!is_flushed_by_syncfs(File::open(root, O_RDONLY | O_DIRECTORY)))
+    return flush_path(root, path);
+  const auto start = [&](bool may_sync_mount) {
+    std::packaged_task task([=] { return flush_with(root, path, may_sync_mount); });
+    auto result = task.get_future();
+    std::thread(std::move(task)).detach();
+    return result;
+  };
+  // A sync of the mount would compete for the storage's bandwidth, so it starts later.
+  auto files = start(false);
+  if (files.wait_for(std::chrono::milliseconds(500)) == std::future_status::ready)
+    return files.get();
+  auto mount = start(true);
+  for (;;) {
+    for (auto* flush : {&files, &mount}) {
+      if (flush->wait_for(std::chrono::milliseconds(5)) == std::future_status::ready)
+        return flush->get();
+    }
+  }
 }
 
 }  // namespace adapters

@@ -10,4 +10,9 @@ namespace adapters {
 /// storage. Follows no symbolic link below `root`, and opens no special file. Can hang forever.
 core::Result<void> flush_path(const std::string& root, const std::string& path);
 
+/// Like flush_path(), for writers that are frozen. A sync of the mount waits for other volumes'
+/// data, and a sync of each file is slow with many files, so this returns when either has ended.
+/// The other continues in a thread until the process exits.
+core::Result<void> flush_path_promptly(const std::string& root, const std::string& path);
+
 }  // namespace adapters

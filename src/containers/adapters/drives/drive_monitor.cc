@@ -59,7 +59,10 @@ void DriveMonitor::follow_mount() {
   if (epoch_ > 0 && mount == mount_ && client == ceph_.client) return;
   mount_ = std::move(mount);
   ++epoch_;
-  for (DriveWorker* worker : {&prober_, &preparer_, &seeder_, &flusher_}) worker->abandon();
+  for (DriveWorker* worker : {&prober_, &preparer_, &flusher_}) worker->abandon();
+  for (const auto& [token, seeder] : seeders_) {
+    if (const auto worker = seeder.lock()) worker->abandon();
+  }
   is_probing_ = false;
   latest_ = {};
   has_timed_out_ = false;
@@ -77,11 +80,10 @@ void DriveMonitor::follow_mount() {
 }
 
 void DriveMonitor::poll() {
-  if (is_closed_) return;
   follow_mount();
-  for (DriveWorker* worker : {&preparer_, &seeder_, &flusher_, &mounter_}) worker->stop_if_idle();
+  for (DriveWorker* worker : {&preparer_, &flusher_, &mounter_}) worker->stop_if_idle();
   if (!ceph_.client.empty() && !status().responds() && !mounter_.is_busy()) {
-    ports::spawn(executor_, manage(DriveOperation::unmount_if_dead, kUnmountCallTimeout));
+    ports::spawn(executor_, unmount_if_dead());
   }
   if (is_probing_ || !is_accessible()) return;
   is_probing_ = true;
@@ -204,9 +206,17 @@ ports::Task<core::Result<DriveResponse>> DriveMonitor::access(DriveRequest reque
   const bool is_quick = request.operation == DriveOperation::prepare ||
                         request.operation == DriveOperation::inspect ||
                         request.operation == DriveOperation::begin_seed;
-  DriveWorker& worker = is_quick ? preparer_ : seeder_;
-  const core::Time timeout = is_quick ? options_.hung_after : kSeedTimeout;
-  co_return co_await worker.call(std::move(request), timeout);
+  if (is_quick) co_return co_await preparer_.call(std::move(request), options_.hung_after);
+  const auto worker = std::make_shared<DriveWorker>(executor_, timers_);
+  std::erase_if(seeders_, [](const auto& seeder) { return seeder.second.expired(); });
+  seeders_.emplace(request.token, worker);
+  co_return co_await worker->call(std::move(request), std::nullopt);
+}
+
+std::string DriveMonitor::progress(const std::string& token) const {
+  const auto found = seeders_.find(token);
+  const auto worker = found == seeders_.end() ? nullptr : found->second.lock();
+  return worker ? worker->progress() : "";
 }
 
 /// After `umount -l`, a flush of the new mount does not reach the writes that the old one caches.
@@ -240,7 +250,8 @@ ports::Task<core::Result<void>> DriveMonitor::flush(std::vector<std::string> pat
   co_return core::fail(core::Errc::unknown, "the drive's mount was removed or replaced");
 }
 
-ports::Task<core::Result<void>> DriveMonitor::manage(DriveOperation operation, core::Time timeout) {
+ports::Task<core::Result<DriveResponse>> DriveMonitor::manage(DriveOperation operation,
+                                                              core::Time timeout) {
   if (!config_.ceph) {
     co_return core::fail(core::Errc::invalid,
                          fmt::format("drive {} does not have `type: cephfs`", config_.name));
@@ -254,11 +265,16 @@ ports::Task<core::Result<void>> DriveMonitor::manage(DriveOperation operation, c
   if (!response && timers_.now() >= deadline) mounter_.abandon();
   follow_mount();
   if (ceph_.client.empty() && !response) set_state(DriveState::unmounted, response.error().context);
-  if (ceph_.client.empty() && response && response->text) {
-    set_state(DriveState::unmounted,
-              *response->text + "; the daemon mounts it again automatically");
-  }
-  co_return without_value(response);
+  co_return response;
+}
+
+ports::Task<void> DriveMonitor::unmount_if_dead() {
+  const std::string client = ceph_.client;
+  const auto cause = co_await manage(DriveOperation::check_client, kUnmountCallTimeout);
+  if (!cause || !cause->text || client != ceph_.client) co_return;
+  (void)co_await unmount();
+  if (!ceph_.client.empty()) co_return;
+  set_state(DriveState::unmounted, *cause->text + "; the daemon mounts it again automatically");
 }
 
 ports::Task<core::Result<void>> DriveMonitor::mount() {
@@ -270,22 +286,16 @@ ports::Task<core::Result<void>> DriveMonitor::mount() {
 }
 
 ports::Task<core::Result<void>> DriveMonitor::unmount() {
+  const std::string client = ceph_.client;
+  if (is_lossy() && options_.kill_writers != nullptr && *options_.kill_writers) {
+    co_await (*options_.kill_writers)(config_.name);
+    if (client != ceph_.client) co_return core::Result<void>();
+  }
   if (mounter_.is_busy()) mounter_.abandon();
   const auto removed = co_await manage(DriveOperation::unmount, kUnmountCallTimeout);
-  if (removed) co_return removed;
+  if (removed) co_return core::Result<void>();
   // The kernel client can block its caller after the mount is detached. A new worker finishes.
-  co_return co_await manage(DriveOperation::unmount, kUnmountCallTimeout);
-}
-
-ports::Task<void> DriveMonitor::close() {
-  if (ceph_.client.empty()) co_return;
-  is_closed_ = true;
-  co_await wait_for_probe(timers_.now() + options_.hung_after);
-  const DriveRequest request{.operation = DriveOperation::close_mount, .record = run_file("ceph")};
-  const auto closed = co_await mounter_.call(request, 2 * kCephCloseTimeout);
-  if (closed) co_return options_.log_info(fmt::format("drive {} is unmounted", config_.name));
-  options_.log_warning(
-      fmt::format("cannot unmount drive {}: {}", config_.name, closed.error().context));
+  co_return without_value(co_await manage(DriveOperation::unmount, kUnmountCallTimeout));
 }
 
 }  // namespace adapters

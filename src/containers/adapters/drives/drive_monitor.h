@@ -30,6 +30,7 @@ struct DriveOptions {
   core::Time hung_after = std::chrono::seconds(3);
   Log log_info = [](const std::string&) {};
   Log log_warning = [](const std::string&) {};
+  const decltype(ports::DriveMounts::kill_writers)* kill_writers = nullptr;
 };
 
 /// Tracks the mount and the health of one drive, and owns the workers that access the drive.
@@ -47,16 +48,17 @@ class DriveMonitor {
   ports::Task<void> wait_for_probe(core::Time deadline);
 
   container::DriveStatus status() const;
+  bool is_lossy() const { return !ceph_.client.empty() && ceph_.kind == CephClientKind::kernel; }
   /// None: the drive does not respond.
   std::optional<ports::HostDrive> host_drive() const;
 
-  /// Prepares or seeds a path. Sets the request's root.
+  /// Prepares or seeds a path. Sets the request's root. A seeding has no timeout, and its
+  /// worker is killed when the caller is cancelled.
   ports::Task<core::Result<DriveResponse>> access(DriveRequest request);
+  std::string progress(const std::string& token) const;
   ports::Task<core::Result<void>> flush(std::vector<std::string> paths);
   ports::Task<core::Result<void>> mount();
   ports::Task<core::Result<void>> unmount();
-  /// Ends the probes, and unmounts a managed drive cleanly.
-  ports::Task<void> close();
 
  private:
   /// A run record.
@@ -73,9 +75,10 @@ class DriveMonitor {
   void follow_mount();
   bool is_accessible() const;
   ports::Task<void> probe(std::uint64_t epoch);
+  ports::Task<void> unmount_if_dead();
   void accept(const ProbeResult& result);
   core::Result<void> check_no_detached_cache();
-  ports::Task<core::Result<void>> manage(DriveOperation operation, core::Time timeout);
+  ports::Task<core::Result<DriveResponse>> manage(DriveOperation operation, core::Time timeout);
   void set_state(container::DriveState state, const std::string& problem);
   std::string run_file(const std::string& suffix) const;
 
@@ -94,20 +97,16 @@ class DriveMonitor {
   std::string problem_;
   std::string logged_problem_;
   bool is_probing_ = false;
-  bool is_closed_ = false;
   bool has_timed_out_ = false;  // Some probe of this mount took too long.
   std::shared_ptr<ports::Signal> probed_;
 
   // Separate processes, so that a long seeding or flush delays neither probes nor starts.
   DriveWorker prober_{executor_, timers_};
   DriveWorker preparer_{executor_, timers_};
-  DriveWorker seeder_{executor_, timers_};
+  std::multimap<std::string, std::weak_ptr<DriveWorker>> seeders_;  // By token.
   DriveWorker flusher_{executor_, timers_};
   DriveWorker mounter_{executor_, timers_};
 };
-
-/// Seeding syncs all files that it copied from an image.
-inline constexpr core::Time kSeedTimeout = std::chrono::minutes(2);
 
 inline core::Result<void> without_value(const core::Result<DriveResponse>& response) {
   return response.map([](const DriveResponse&) {});

@@ -10,6 +10,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/shared_folder.h"
@@ -76,7 +77,9 @@ core::Result<void> serve_seeding(const DriveRequest& request, DriveResponse& res
   TRY_VOID(prepare_path(request.root, fs::path(request.path).parent_path().string()));
   const std::string path = request.root + "/" + request.path;
   switch (request.operation) {
-    case DriveOperation::commit_seed: return commit_seeding(path, request.token);
+    case DriveOperation::commit_seed:
+      TRY_VOID(fill_seeding(path, request.token, request.source));
+      return commit_seeding(path, request.token);
     case DriveOperation::abort_seed: return abort_seeding(path, request.token);
     case DriveOperation::seed_path: return create_from_upload(path, *request.upload, request.token);
     default: break;
@@ -137,11 +140,12 @@ core::Result<void> serve_request(const DriveRequest& request, DriveResponse& res
     case DriveOperation::mount: return mount_ceph(request.ceph, root, request.record);
     case DriveOperation::unmount: return unmount_ceph(request.record);
     case DriveOperation::close_mount: return close_ceph(request.record);
-    case DriveOperation::unmount_if_dead:
-      return unmount_dead_ceph(root, request.record).map(set_text);
+    case DriveOperation::check_client: return check_ceph_client(root, request.record).map(set_text);
     case DriveOperation::copy_volume:
       return run_copy_task(request.copy).map([&](const CopyResult& done) { response.copy = done; });
     case DriveOperation::use_repository:
+      // restic can need much memory, and must not inherit the daemon's protection.
+      std::ofstream("/proc/self/oom_score_adj") << 0;
       return run_repository_task(request.backup, request.copy).map(set_backup);
     case DriveOperation::use_cephfs:
       return run_cephfs_task(request.backup, request.copy).map(set_backup);
@@ -169,8 +173,8 @@ bool serve_next(int socket) {
   if (!request) return false;
   DriveResponse response;
   if (const auto done = serve_request(*request, response); !done) {
-    response.error =
-        DriveResponse::Failure{done.error().code, done.error().problem(), done.error().remedy()};
+    response.error = DriveResponse::Failure{done.error().code, done.error().problem(),
+                                            done.error().remedy(), done.error().cause};
   }
   return write_all(socket, {core::Bytes(with_length_prefix(core::encoded(response)))}) == 0;
 }

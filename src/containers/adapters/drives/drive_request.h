@@ -33,7 +33,7 @@ enum class DriveOperation : std::uint8_t {
   check_mount_point,
   mount,
   unmount,
-  unmount_if_dead,
+  check_client,
   close_mount,
   copy_volume,
   find_subpath,
@@ -55,6 +55,7 @@ struct DriveRequest {
   std::string root = {};  // Absolute.
   std::string path = {};  // Relative to `root`.
   std::string token = {};
+  std::string source = {};  // The local directory that commit_seed copies.
   ports::SharedUpload upload = {};
   std::vector<std::string> paths = {};  // To flush.
   std::string id = {};                  // The drive ID that a flush must find.
@@ -90,8 +91,9 @@ struct DriveResponse {
     core::Errc code = core::Errc::unknown;
     std::string problem = {};
     std::string remedy = {};
+    core::Cause cause = {};
   };
-  std::optional<std::string> text = {};  // A path, an ID, a digest, or why a mount was removed.
+  std::optional<std::string> text = {};  // A path, an ID, a digest, or why a mount is dead.
   ProbeResult probe = {};
   bool is_mounted = false;
   PathState path = {};

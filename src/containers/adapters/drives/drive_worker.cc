@@ -105,6 +105,7 @@ ports::Task<void> DriveWorker::exchange(std::shared_ptr<Process> process, std::s
   } else if (response->error) {
     const DriveResponse::Failure& failure = *response->error;
     outcome->emplace(core::fail(failure.code, failure.problem, failure.remedy));
+    (*outcome)->error().cause = failure.cause;
   } else {
     outcome->emplace(std::move(response));
   }
@@ -141,6 +142,10 @@ void DriveWorker::abandon() {
 
 void DriveWorker::stop_if_idle() {
   if (process_.use_count() == 1 && timers_.now() - used_at_ > kWorkerIdleTime) abandon();
+}
+
+std::string DriveWorker::progress() const {
+  return process_ ? last_line_of(process_->output.fd()) : "";
 }
 
 bool DriveWorker::is_busy() const {

@@ -39,6 +39,9 @@ class DriveWorker {
 
   bool is_busy() const;
 
+  /// The last line that the process has printed.
+  std::string progress() const;
+
  private:
   struct Process;
   using Outcome = std::optional<core::Result<DriveResponse>>;

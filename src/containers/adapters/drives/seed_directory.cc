@@ -11,6 +11,7 @@
 
 #include "base/adapters/files/file.h"
 #include "base/core/encoding/crc64.h"
+#include "containers/adapters/drives/tree_copy.h"
 
 namespace adapters {
 namespace {
@@ -42,26 +43,6 @@ core::Result<bool> is_real_directory(const std::string& path) {
   TRY(const auto status, status_of(path));
   if (!status || S_ISDIR(status->st_mode)) return status.has_value();
   return core::fail(core::Errc::invalid, fmt::format("{} is not a directory: remove it", path));
-}
-
-core::Result<void> sync_path(const std::string& path) {
-  const File file = File::open(path, O_RDONLY | O_NOFOLLOW);
-  if (!file || (::fsync(file.fd()) != 0 && errno != EINVAL))
-    return disk_failure("cannot sync", path);
-  return {};
-}
-
-core::Result<void> sync_tree(const std::string& root) {
-  std::error_code error;
-  for (fs::recursive_directory_iterator at(root, error), end; !error && at != end;
-       at.increment(error)) {
-    const fs::file_type type = at->symlink_status(error).type();
-    if (type == fs::file_type::regular || type == fs::file_type::directory) {
-      TRY_VOID(sync_path(at->path().string()));
-    }
-  }
-  if (error) return disk_failure("cannot list", root, error.value());
-  return sync_path(root);
 }
 
 core::Result<bool> needs_seeding(const std::string& directory) {
@@ -148,6 +129,18 @@ core::Result<std::optional<std::string>> begin_seeding(const std::string& direct
   return data;
 }
 
+core::Result<void> fill_seeding(const std::string& directory, const std::string& token,
+                                const std::string& source) {
+  const std::string own = work_directory(directory) + "/" + token;
+  for (const std::string& level : {parent_of(own), own, own + "/data"}) {
+    TRY_VOID(is_real_directory(level));
+  }
+  const core::Result<void> copied = copy_tree(source, own + "/data");
+  // An error counts unless its cause is that another caller has finished.
+  TRY(const auto left, status_of(own));
+  return left ? copied : core::Result<void>();
+}
+
 core::Result<void> commit_seeding(const std::string& directory, const std::string& token) {
   const std::string work = work_directory(directory);
   const std::string own = work + "/" + token;
@@ -181,9 +174,14 @@ core::Result<void> abort_seeding(const std::string& directory, const std::string
   const std::string work = work_directory(directory);
   TRY(const bool is_there, is_real_directory(work));
   if (!is_there) return {};
+  // A killed worker's commit may still be under way, and must not rename a partly deleted copy.
+  const std::string own = work + "/" + token;
+  const std::string trash = own + "-aborted";
+  if (::rename(own.c_str(), trash.c_str()) != 0 && errno != ENOENT)
+    return disk_failure("cannot remove", own);
   std::error_code error;
-  fs::remove_all(work + "/" + token, error);
-  if (error) return disk_failure("cannot remove", work + "/" + token, error.value());
+  fs::remove_all(trash, error);
+  if (error) return disk_failure("cannot remove", trash, error.value());
   ::rmdir(work.c_str());  // Fails while another caller uses it.
   return {};
 }

@@ -24,6 +24,10 @@ namespace adapters {
 core::Result<std::optional<std::string>> begin_seeding(const std::string& directory,
                                                        const std::string& token);
 
+/// Copies the directory `source` into the private directory with copy_tree().
+core::Result<void> fill_seeding(const std::string& directory, const std::string& token,
+                                const std::string& source);
+
 /// Makes the content of the private directory that of `directory`, unless that no longer needs
 /// seeding. Durable on return.
 core::Result<void> commit_seeding(const std::string& directory, const std::string& token);

@@ -12,6 +12,7 @@
 #include "base/adapters/await.h"
 #include "base/adapters/clock/asio_timers.h"
 #include "containers/guard/verdict_text.h"
+#include "containers/guard/watchdog.h"
 
 namespace adapters {
 
@@ -149,7 +150,17 @@ Task<Result<void>> GuardClient::renew(core::Time deadline, bool opens) {
 
 Task<Result<std::vector<ports::FenceGuard::Watched>>> GuardClient::list() {
   std::vector<Watched> all;
-  guard::Request request = request_for(Deed::list);
+  guard::Request request = request_for(Deed::watchdog);
+  CO_TRY(const GuardReply watchdog, co_await ask(request));
+  const core::Time timeout = std::chrono::seconds(watchdog.head.next);
+  if (std::exchange(watchdog_timeout_, timeout) != timeout &&
+      timeout > guard::Watchdog::kPatience) {
+    spdlog::warn(
+        "the watchdog device did not accept a timeout of {} s, so a failover from this node allows "
+        "{} s for it",
+        guard::Watchdog::kPatience / std::chrono::seconds(1), watchdog.head.next);
+  }
+  request = request_for(Deed::list);
   do {
     CO_TRY(const GuardReply reply, co_await ask(request));
     CO_TRY_VOID(guard::result_of(reply.head.verdict, "the list request"));

@@ -40,6 +40,7 @@ class GuardClient final : public ports::FenceGuard {
                                          core::Time recovery) override;
   ports::Task<core::Result<void>> thaw(std::string run) override;
   std::optional<core::Time> deadline() const override { return deadline_; }
+  core::Time watchdog_timeout() const override { return watchdog_timeout_; }
 
  private:
   ports::Task<core::Result<GuardReply>> ask(guard::Request request);
@@ -47,7 +48,8 @@ class GuardClient final : public ports::FenceGuard {
   ports::asio::any_io_executor executor_;
   std::shared_ptr<GuardLink> link_;     // Outlives this by what is under way.
   std::optional<core::Time> deadline_;  // As of the last answer; none: the last one did not come.
-  std::string logged_error_;            // Empty after a response.
+  core::Time watchdog_timeout_{0};
+  std::string logged_error_;  // Empty after a response.
 };
 
 }  // namespace adapters

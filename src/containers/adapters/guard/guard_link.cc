@@ -72,7 +72,7 @@ Task<void> GuardLink::run(std::shared_ptr<GuardLink> self) {
     // knew, and all of this may be said twice.
     if (!reply && was_connected) reply = co_await self->exchange(question->request);
     const bool is_unsupported = reply && reply->head.verdict == guard::Verdict::invalid &&
-                                question->request.deed == guard::Deed::freeze;
+                                question->request.deed >= guard::Deed::freeze;
     if (is_unsupported) {
       co_await self->replace_outdated_guard();
       reply = co_await self->exchange(question->request);

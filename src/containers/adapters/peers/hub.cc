@@ -63,12 +63,13 @@ std::optional<KnownNode> PeerHub::known(core::NodeId node) const {
 }
 
 void PeerHub::note(core::NodeId node, const std::string& address, const std::string& problem) {
-  std::string& told = problems_[node];
-  if (told == problem) return;
-  told = problem;
+  // The errors of one outage alternate, for example between a timeout and "no route to host".
+  constexpr std::size_t kMaxProblemsPerOutage = 16;
+  std::set<std::string>& logged = problems_[node];
   if (problem.empty()) {
-    spdlog::info("connected to {} at {}", name_of(node), address);
-  } else {
+    if (!logged.empty()) spdlog::info("connected to {} at {}", name_of(node), address);
+    logged.clear();
+  } else if (logged.size() < kMaxProblemsPerOutage && logged.insert(problem).second) {
     spdlog::warn("no connection to {} at {}: {}", name_of(node), address, problem);
   }
 }

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/core/result.h"
@@ -77,7 +78,7 @@ struct PeerHub {
  private:
   bool may_follow(const PeerHello& hello, const CertificateSubject& subject) const;
 
-  std::map<core::NodeId, std::string> problems_;  // As logged.
+  std::map<core::NodeId, std::set<std::string>> problems_;  // Logged since the last connection.
 };
 
 using PeerHubPtr = std::shared_ptr<PeerHub>;

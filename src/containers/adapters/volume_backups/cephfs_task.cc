@@ -76,7 +76,7 @@ core::Result<BackupResult> run_cephfs_task(const BackupTask& task, const CopyTas
   const std::string snapshot = snapshots + "/" + task.source.snapshot.name;
   switch (task.step) {
     case BackupTask::Step::flush:
-      TRY_VOID(flush_path(paths.drive, task.source.storage.path));
+      TRY_VOID(flush_path_promptly(paths.drive, task.source.storage.path));
       break;
     case BackupTask::Step::create_snapshot:
       if (::mkdir(snapshot.c_str(), S_IRWXU) == 0 || errno == EEXIST) break;

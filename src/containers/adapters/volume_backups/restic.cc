@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <fstream>
 #include <sstream>
 #include <thread>
 #include <utility>
@@ -23,21 +22,10 @@ namespace {
 constexpr auto kResticPoll = std::chrono::milliseconds(20);
 /// restic retries a failing repository for a long time, and refreshes its lock while a drive hangs.
 constexpr core::Time kResticStallTimeout = std::chrono::minutes(5);
-constexpr std::uint64_t kResticProgressBytes = std::uint64_t{64} << 10;
 constexpr std::size_t kMaxResticOutputBytes = std::size_t{64} << 20;
 constexpr std::size_t kMaxResticErrorBytes = 600;
 constexpr int kProgramNotExecutable = 126;
 constexpr int kProgramNotFound = 127;
-
-/// The bytes that the process has read and written, including those on sockets.
-std::uint64_t transferred_bytes(pid_t pid) {
-  std::ifstream file(fmt::format("/proc/{}/io", pid));
-  std::string name;
-  std::uint64_t read = 0;
-  std::uint64_t written = 0;
-  file >> name >> read >> name >> written;
-  return read + written;
-}
 
 /// Returns the wait status; none if the process was killed for taking too long.
 std::optional<int> await_restic(pid_t pid, std::optional<core::Time> timeout) {
@@ -50,7 +38,7 @@ std::optional<int> await_restic(pid_t pid, std::optional<core::Time> timeout) {
     if (timeout && now - began > *timeout) break;
     if (now - checked_at < kResticStallTimeout) continue;
     const std::uint64_t bytes = transferred_bytes(pid);
-    if (bytes < checked_bytes + kResticProgressBytes) break;
+    if (bytes < checked_bytes + kMinProgressBytes) break;
     checked_bytes = bytes;
     checked_at = now;
   }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <cstdlib>
+#include <filesystem>
 #include <random>
 #include <utility>
 
@@ -17,6 +18,7 @@
 #include "base/cli/server/take_port.h"
 #include "base/cli/version.h"
 #include "base/ports/concurrency.h"
+#include "containers/adapters/drives/run_record.h"
 #include "containers/adapters/identity/join_token.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/daemon/config_file.h"
@@ -25,6 +27,7 @@
 #include "containers/cli/daemon/peer_address.h"
 #include "containers/cli/daemon/restart.h"
 #include "containers/cli/recovery.h"
+#include "containers/cli/shutdown/shutdown_unit.h"
 #include "containers/guard/process.h"
 #include "containers/service/cluster_warnings.h"
 #include "containers/service/membership_changes.h"
@@ -61,7 +64,7 @@ std::string guard_group(const adapters::NodeIdentity& identity) {
 }
 
 std::string guard_folder(const adapters::NodeIdentity& identity) {
-  return "/run/clouduler/" + guard_group(identity);
+  return fmt::format("{}/{}", kRunFolder, guard_group(identity));
 }
 
 /// The node's private key makes the tunnel key unique to this node. The secrets key in use, which
@@ -323,12 +326,32 @@ ports::Task<void> ContainerDaemon::prepare_guard_later() {
   }
 }
 
+core::Result<void> ContainerDaemon::record_for_shutdown(bool has_stopped_containers) const {
+  const std::string folder = guard_folder(identity_);
+  std::error_code ignored;
+  const ShutdownRecord record{text_of(identity_.cluster),
+                              std::filesystem::absolute(options_.config.docker_socket, ignored),
+                              has_stopped_containers};
+  (void)adapters::make_directories(folder);
+  return adapters::write_run_record(folder + "/" + kShutdownRecordName, core::encoded(record));
+}
+
+ports::Task<void> ContainerDaemon::prepare_shutdown() {
+  if (::geteuid() != 0) co_return;
+  adapters::WorkerPool thread(1);
+  auto prepared = record_for_shutdown(false);
+  if (prepared) prepared = co_await thread.run(&install_shutdown_unit);
+  if (prepared) co_return;
+  spdlog::warn("a shutdown of this machine will not flush and unmount its CephFS drives: {}",
+               prepared.error().context);
+}
+
 // ---- its life --------------------------------------------------------------------------------
 
 /// On the thread that hears signals.
 void ContainerDaemon::hear(int number) {
   const bool goes_off = is_machine_going_off();
-  if (goes_off) guard_.allow(kStepDownLimit);
+  guard_.allow(goes_off ? kStepDownLimit : kStopLimit);
   asio::post(logic_, [this, number, goes_off] { on_signal(number, goes_off); });
 }
 
@@ -348,20 +371,19 @@ ports::Task<void> ContainerDaemon::live() {
   if (const auto started = co_await start(); !started) die(started.error().context);
   while (!is_stop_asked_) co_await stop_asked_.wait();
   guard_.enter("containers to stop");
-  if (must_step_down_) co_await node_->step_down();
-  const bool is_idle =
-      std::ranges::none_of(node_->reconciler().found(), &container::Found::may_run);
-  co_await stop();
-  if (must_step_down_ && is_idle) {
-    guard_.enter("drives to unmount");
-    co_await drives_->files().close_mounts();
+  if (must_step_down_) {
+    const bool knows_containers = node_->reconciler().has_engine();
+    co_await node_->step_down();
+    (void)record_for_shutdown(knows_containers);  // Otherwise they get a second grace period.
   }
+  co_await stop();
   logic_.stop();
 }
 
 ports::Task<core::Result<void>> ContainerDaemon::start() {
   guard_.arm([this](int number) { hear(number); }, kStopLimit);
   peers_->serve();
+  ports::spawn(logic_.get_executor(), prepare_shutdown());
   // What runs here already is judged by the drives that are there: they have to be known first.
   co_await drives_->start();
   const bool has_docker = co_await prepare_guard();

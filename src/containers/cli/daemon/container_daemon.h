@@ -74,10 +74,14 @@ class ContainerDaemon {
   ports::Task<core::Result<adapters::Admission>> admit(adapters::Applicant applicant);
   core::Result<drivers::NewToken> new_token() const;
   void follow(const adapters::NodeIdentity& identity);
+  ports::Task<void> prepare_shutdown();
+  core::Result<void> record_for_shutdown(bool has_stopped_containers) const;
   void hear(int number);
   void on_signal(int number, bool machine_goes_off);
 
-  StopGuard guard_;  // First: before all threads, and to the end of what they leave.
+  // First: before all threads, and to the end of what they leave.
+  StopGuard guard_{
+      "The guard stops the remaining containers unless the daemon starts again in time"};
   const DaemonOptions options_;
   boost::asio::io_context logic_{1};
   adapters::AsioTimers timers_;

@@ -44,10 +44,14 @@ std::unique_ptr<ports::CephHost> local_ceph_host(const NodeConfig& config, NodeD
     drives.add(container::kCephDrive, storage_drive_config());
     return {};
   };
+  const auto own = config.drives.find(container::kCephDrive);
+  const DriveConfig drive = own == config.drives.end() ? storage_drive_config() : own->second;
   return std::make_unique<adapters::LocalCephHost>(adapters::LocalCephHost::Options{
       .address = peer_listen_address(config.address).value_or(config.address.host),
       .obstacle = storage_drive_conflict(config),
       .has_drive = has_storage_drive(config.data_dir),
+      .drive_path = drive.path,
+      .client = drive.ceph.value_or(adapters::CephOptions()).client,
       .add_drive = add_drive});
 }
 
@@ -70,7 +74,11 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
       run_(context_),
       volume_jobs_(context_, *node.node_ports().data, *node.node_ports().copies),
       network_(context_, node.network(), std::make_unique<adapters::LinuxNetworkProbe>()),
-      storage_(context_, local_ceph_host(config, drives)),
+      storage_(context_, local_ceph_host(config, drives),
+               [&drives] {
+                 return drives.files().statuses()[container::kCephDrive].state ==
+                        container::DriveState::hung;
+               }),
       backup_ports_(context_.logic, context_.timers, copies,
                     std::filesystem::absolute(config.data_dir) / "restic-cache"),
       backup_commands_(docker.api(), context_.timers),

@@ -34,6 +34,9 @@ core::Result<ApiJson> storage_request(const AdminCall& call, const std::string& 
   } else if (change == "replace") {
     TRY(request, disk_argument(call.arguments.at(0)));
     request["old"] = call.flags.text("old");
+  } else if (change == "wipe") {
+    TRY(request, disk_argument(call.arguments.at(0)));
+    request["destroy_all_data"] = call.flags.text("destroy-all-data");
   } else if (change == "remove" || (change == "restart" && !call.arguments.at(0).empty())) {
     const std::string& word = call.arguments.front();
     const std::size_t equals = change == "remove" ? word.find('=') : std::string::npos;
@@ -74,8 +77,20 @@ AdminTask follow_storage_work(AdminCall& call, WaitOptions wait) {
   }
 }
 
+/// These changes are done when the node responds.
+bool is_immediate_change(const std::string& change) {
+  return change == "wipe" || change == "protect";
+}
+
+std::string no_change_text(const std::string& change) {
+  if (change == "remove") return "the removal is already under way\n";
+  if (change == "protect") return "nothing was changed, because no node reports an open drive\n";
+  return "nothing was changed, because the storage already uses the named devices\n";
+}
+
 AdminTask run_storage_change(AdminCall& call, std::string change) {
-  CO_TRY(const WaitOptions wait, wait_options(call.flags));
+  CO_TRY(const WaitOptions wait,
+         is_immediate_change(change) ? WaitOptions() : wait_options(call.flags));
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(const bool is_confirmed, call.flags.on("yes"));
   CO_TRY(ApiJson request, storage_request(call, change));
@@ -87,12 +102,8 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
   for (const ApiJson& line : json_field::list(*planned, "plan")) {
     plan += "  " + printable_line(line.get<std::string>()) + "\n";
   }
-  const std::string text =
-      plan.empty()
-          ? (change == "remove"
-                 ? "the removal is already under way\n"
-                 : "nothing was changed, because the storage already uses the named devices\n")
-          : "Clouduler will:\n" + plan + warnings_text(*planned);
+  const std::string text = (plan.empty() ? no_change_text(change) : "Clouduler will:\n" + plan) +
+                           warnings_text(*planned);
   if (is_dry) co_return call.show(*planned, text);
   tell("{}", text);
   if (!plan.empty()) {
@@ -107,21 +118,26 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
     const auto applied = co_await call.client.post(target, request);
     if (!applied) co_return list_problems(applied.error());
   }
+  if (is_immediate_change(change))
+    co_return call.show(*planned, std::string(plan.empty() ? "" : "done\n"));
   if (wait.waits) co_return co_await follow_storage_work(call, wait);
   co_return call.show(*planned,
                       std::string("the work continues; see `clouduler storage status`\n"));
 }
 
 /// Completes a command that changes the storage.
-CommandSpec storage_change(CommandSpec spec, const char* timeout) {
+CommandSpec storage_change(CommandSpec spec, const char* timeout = "") {
   const std::string change = spec.path.substr(spec.path.find(' ') + 1);
-  for (FlagSpec flag :
-       {yes_flag("Do not ask for confirmation"),
-        FlagSpec{"dry-run", "", "", "Only run the checks and show the plan"},
-        timeout_flag(timeout, "Longest time to wait; the work continues after it")}) {
+  for (FlagSpec flag : {yes_flag("Do not ask for confirmation"),
+                        FlagSpec{"dry-run", "", "", "Only run the checks and show the plan"}}) {
     spec.flags.push_back(without_variable(std::move(flag)));
   }
-  spec.flags = api_flags(with_waiting(kWaits, "the work is done", std::move(spec.flags)));
+  if (!is_immediate_change(change)) {
+    spec.flags.push_back(without_variable(
+        timeout_flag(timeout, "Longest time to wait; the work continues after it")));
+    spec.flags = with_waiting(kWaits, "the work is done", std::move(spec.flags));
+  }
+  spec.flags = api_flags(std::move(spec.flags));
   spec.run =
       calls(kContainerApi, [change](AdminCall& call) { return run_storage_change(call, change); });
   return spec;
@@ -168,7 +184,8 @@ CommandSpec storage_remove_command() {
           .run = {},
           .details =
               "Refuses unless all data has two current copies on other disks. A disk that works is "
-              "emptied first if three hosts remain. The device is not erased."};
+              "emptied first if three hosts remain. The device keeps its data until `clouduler "
+              "storage wipe`. Name a dead disk by its OSD."};
 }
 
 CommandSpec storage_replace_command() {
@@ -210,6 +227,37 @@ CommandSpec storage_forget_command() {
       .details = "`clouduler storage init` with the same devices takes the storage over again."};
 }
 
+CommandSpec storage_wipe_command() {
+  return {.path = "storage wipe",
+          .summary = "Erase a disk that has left the storage, so that it can be used again",
+          .arguments = {"NODE=DEVICE"},
+          .flags = {without_variable(
+              {"destroy-all-data", "FSID", "",
+               "Erase the disk even if the Ceph cluster with this fsid still needs it"})},
+          .examples =
+              "  # Erase a disk after `clouduler storage remove`\n"
+              "  clouduler storage wipe a=/dev/sdc\n",
+          .run = {},
+          .details =
+              "Refuses a device that is in use, lacks the storage's label or holds other data. "
+              "DEVICE can also be the UUID of the disk's OSD. On a block device only the labels "
+              "are overwritten, which is not a secure erasure."};
+}
+
+CommandSpec storage_protect_command() {
+  return {.path = "storage protect",
+          .summary = "Keep the nodes' local users out of the volumes on the storage",
+          .arguments = {},
+          .flags = {},
+          .examples =
+              "  # Close the drive of a storage that release 0.4 has set up\n"
+              "  clouduler storage protect\n",
+          .run = {},
+          .details =
+              "Gives /mnt/clouduler the mode 0710 on every node. No owner or mode inside a volume "
+              "changes, and containers keep running."};
+}
+
 }  // namespace
 
 std::vector<CommandSpec> storage_commands() {
@@ -225,7 +273,9 @@ std::vector<CommandSpec> storage_commands() {
           storage_change(storage_remove_command(), "24h"),
           storage_change(storage_replace_command(), "24h"),
           storage_change(storage_restart_command(), "1h"),
-          storage_change(storage_forget_command(), "1m")};
+          storage_change(storage_forget_command(), "1m"),
+          storage_change(storage_wipe_command()),
+          storage_change(storage_protect_command())};
 }
 
 }  // namespace app

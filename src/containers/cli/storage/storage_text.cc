@@ -19,11 +19,12 @@ std::string storage_disk_table(const ApiJson& status) {
       for (const char* name : {"node", "monitor", "metadata_server"}) row[name] = host[name];
       row["used"] = size_cell(row["used_bytes"]);
       row["size"] = size_cell(row["total_bytes"]);
+      if (row["kernel_name"].is_string() || row["device"] == "") row["device"] = row["kernel_name"];
       rows.push_back(std::move(row));
     }
   }
-  return table_of(rows,
-                  {"node", "device", "osd", "state", "used", "size", "monitor", "metadata_server"});
+  return table_of(rows, {"node", "device", "osd", "state", "used", "size", "monitor",
+                         "metadata_server", "serial", "path"});
 }
 
 std::string lines_of(const ApiJson& list, std::string_view prefix) {

@@ -72,9 +72,11 @@ class Handovers {
   bool has_mount_rows() const { return state_.cluster.supports(feature::kStorageFencing); }
 
   core::Time end_of_wait(core::NodeId node, std::uint64_t grace_ms) const {
+    // The guard can die just before it would have killed the container.
+    const NodeRow& row = *find_node(state_, node);
     return contacts_.last_heard(node) +
-           longest_afterlife(core::from_ms(find_node(state_, node)->fence_timeout_ms),
-                             core::from_ms(grace_ms));
+           longest_afterlife(core::from_ms(row.fence_timeout_ms),
+                             core::from_ms(grace_ms + row.facts.watchdog_ms));
   }
 
   /// Without mount rows, the leader's driver fences before it proposes a GiveUpRun.

@@ -13,10 +13,12 @@ core::Time longest_hold(const State& state) {
   std::uint64_t grace = state.settings.stop_grace_ms;
   // Also below the format level of the drive timeout, which the former voters may have raised.
   std::uint64_t drive_timeout = drive_timeout_ms_of(state.settings);
+  std::uint64_t watchdog = 0;
   for (const auto* nodes : {&state.nodes, &state.removed}) {
     for (const auto& [id, node] : *nodes) {
       fence_timeout = std::max(fence_timeout, node.fence_timeout_ms);
       grace = std::max(grace, node.stop_grace_ms);
+      watchdog = std::max(watchdog, node.facts.watchdog_ms);
       drive_timeout = std::max(drive_timeout, drive_timeout_or_default(node.drive_timeout_ms));
     }
   }
@@ -29,7 +31,8 @@ core::Time longest_hold(const State& state) {
   // Who cannot read the mark renews its guard until its writers are overdue, and may die just then.
   const core::Time unread =
       core::from_ms(std::max(fence_timeout, drive_timeout)) + core::from_ms(grace);
-  return kMarkSeen + unread + longest_afterlife(core::from_ms(fence_timeout), core::from_ms(grace));
+  return kMarkSeen + unread +
+         longest_afterlife(core::from_ms(fence_timeout), core::from_ms(grace + watchdog));
 }
 
 std::vector<Command> DriveWatch::look(const State& state, core::Time now, core::WallMs at_ms) {

@@ -48,6 +48,7 @@ class Planner {
       if (row.node == facts_.self) instances.try_emplace(run.instance);
     }
     for (const auto& [key, containers] : instances) {
+      report_progress(key);
       if (facts_.busy.contains(key)) continue;
       // Also of a fenced node, which may still reach the log: whoever waits for it waits less.
       confirm_stopped(key, containers);
@@ -57,6 +58,17 @@ class Planner {
   }
 
  private:
+  void report_progress(const InstanceKey& key) {
+    if (!facts_.progress || !facts_.busy.contains(key)) return;
+    const auto row = facts_.state.instances.find(key);
+    if (row == facts_.state.instances.end() || row->second.node != facts_.self) return;
+    const Run run{.instance = key, .epoch = row->second.epoch};
+    std::string text = facts_.progress(run);
+    if (text.empty()) return;
+    report(run, row->second,
+           {.state = RunState::preparing, .container = {}, .why = std::move(text)});
+  }
+
   /// The cluster counts it as stopped, and has forgotten what it writes to.
   bool is_given_up(const Run& run) const {
     const auto row = facts_.state.instances.find(run.instance);

@@ -103,6 +103,8 @@ struct ReconcileFacts {
   const StopOrder* stop_order = nullptr;  // It has looked at `state`. Null: no run waits.
   /// The IDs of the containers that a client is attached to. Null: none.
   const std::set<std::string>* attached = nullptr;
+  /// The progress of a long step for the run. Empty or unset: there is none.
+  std::function<std::string(const Run&)> progress = {};
 };
 
 /// Makes the engine have exactly the runs that the view gives to this node. Everything of an

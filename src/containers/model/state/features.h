@@ -45,5 +45,7 @@ inline constexpr auto kComposeParity = since(10, "this compose feature");
 inline constexpr auto kOwnStorage = since(10, "storage on the nodes' own disks");
 /// State::volume_backups, VolumeTable::policies, their commands, and backup and restore jobs.
 inline constexpr auto kVolumeBackups = since(10, "a volume backup or quota");
+/// NodeFacts::watchdog_ms.
+inline constexpr auto kWatchdogWait = since(11, "waiting for a node's watchdog");
 
 }  // namespace container::feature

@@ -8,7 +8,7 @@ namespace container {
 
 // The format levels of the command log that this build reads and writes. See features.h.
 inline constexpr std::uint32_t kOldestFormat = 1;
-inline constexpr std::uint32_t kNewestFormat = 10;
+inline constexpr std::uint32_t kNewestFormat = 11;
 
 /// Resets the fields that format `level` added and whose compose keys earlier releases ignored.
 /// Returns whether the spec has changed.

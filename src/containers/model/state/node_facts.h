@@ -71,6 +71,8 @@ struct NodeFacts {
   Words lacked_images = {};
   std::vector<InstanceVolume> volumes = {};  // At most kMaxReportedVolumes.
   NodeNetwork network = {};
+  /// How long its containers can outlive a dead guard before the machine resets. 0: no watchdog.
+  std::uint64_t watchdog_ms = 0;
   bool operator==(const NodeFacts&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 12;
 };

@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/size_unit.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/disk_names.h"
 #include "containers/model/storage/host_checks.h"
 
 namespace container {
@@ -34,8 +35,8 @@ bool is_lasting(const CephDisk& disk) {
 /// Whether the row has this device already, and the device has not been exchanged since.
 bool has_disk(const CephMember& member, const DeviceFacts& facts) {
   return std::ranges::any_of(member.disks, [&](const CephDisk& disk) {
-    return is_lasting(disk) && disk.path == facts.path &&
-           (disk.uuid == facts.osd_uuid || disk.phase == CephPhase::adding);
+    return is_lasting(disk) && (disk.uuid == facts.osd_uuid ||
+                                (disk.phase == CephPhase::adding && disk.path == facts.path));
   });
 }
 
@@ -60,24 +61,40 @@ std::string add_disk_to(CephChange& change, const NewDisk& disk, const HostSurve
                              std::ranges::count(survey.setup.disks, facts.osd_uuid) != 0;
   const std::string uuid = is_taken_over ? facts.osd_uuid : new_uuid(random);
   if (auto problem = device_problem(disk.device, facts, uuid); !problem.empty()) return problem;
-  for (const CephDisk& other : member.disks) {
-    if (!is_lasting(other) || other.path != facts.path) continue;
-    return fmt::format(
-        "{0} has the name of an earlier disk; use `clouduler storage replace {1}={0}`", disk.device,
-        disk.node);
-  }
   if (member.disks.size() >= kMaxDisksPerHost) {
     return fmt::format("a host can have at most {} disks", kMaxDisksPerHost);
   }
   member.disks.push_back({.uuid = uuid, .device = disk.device, .path = facts.path});
-  change.plan.push_back(fmt::format("node {}: {} {} ({})", disk.node,
+  change.plan.push_back(fmt::format("node {}: {} {} ({}{})", disk.node,
                                     is_taken_over ? "keep the data on" : "format", disk.device,
-                                    core::size_text(facts.bytes)));
+                                    core::size_text(facts.bytes),
+                                    facts.path == disk.device ? "" : ", " + facts.path));
   if (facts.is_file) {
     change.warnings.push_back(
         fmt::format("node {}: {} is a file, which suits only a trial", disk.node, disk.device));
   }
   return "";
+}
+
+/// A new host must match the others. Existing hosts may differ, as during an upgrade.
+std::string version_problem(const CephRow& row, const HostSurveys& surveys) {
+  if (std::ranges::all_of(surveys,
+                          [&](const auto& one) { return row.members.contains(one.first); }))
+    return "";
+  std::set<std::uint32_t> versions;
+  std::set<bool> key_types;
+  Words nodes;
+  for (const auto& [node, survey] : surveys) {
+    if (survey.ceph_major == 0) continue;
+    versions.insert(survey.ceph_major);
+    if (survey.inventory) key_types.insert(survey.inventory->has_aes256k);
+    nodes.push_back(
+        fmt::format("{} has {}{}", node, survey.ceph_major,
+                    survey.inventory && survey.inventory->has_aes256k ? " with aes256k keys" : ""));
+  }
+  if (versions.size() <= 1 && key_types.size() <= 1) return "";
+  return fmt::format("the nodes have Ceph {} ({}); install the same version on all",
+                     fmt::join(versions, " and "), fmt::join(nodes, ", "));
 }
 
 core::Result<CephChange> add_disks(const CephRow& row, const std::vector<NewDisk>& disks,
@@ -91,7 +108,6 @@ core::Result<CephChange> add_disks(const CephRow& row, const std::vector<NewDisk
     if (!problem.empty()) problems.push_back(fmt::format("node {}: {}", disk.node, problem));
     if (!problem.empty() || change.plan.size() != steps) changed.insert(disk.node);
   }
-  std::set<std::uint32_t> versions;
   for (const std::string& node : changed) {
     const CephMember& member = change.row.members.at(node);
     const auto count = static_cast<std::size_t>(std::ranges::count_if(member.disks, is_lasting));
@@ -101,15 +117,12 @@ core::Result<CephChange> add_disks(const CephRow& row, const std::vector<NewDisk
     for (const auto& one : found.warnings) {
       change.warnings.push_back(fmt::format("node {}: {}", node, one));
     }
-    if (surveys.at(node).ceph_major != 0) versions.insert(surveys.at(node).ceph_major);
     if (row.members.contains(node)) continue;
     change.plan.push_back(fmt::format(
         "node {}: run a Ceph monitor, manager and metadata server on {}", node, member.address));
   }
-  if (versions.size() > 1) {
-    problems.push_back(fmt::format("the nodes have Ceph {}; install the same version on all",
-                                   fmt::join(versions, " and ")));
-  }
+  if (std::string problem = version_problem(row, surveys); !problem.empty())
+    problems.push_back(std::move(problem));
   if (change.row.members.size() > kMaxCephHosts) {
     problems.push_back(fmt::format("the storage can have at most {} hosts", kMaxCephHosts));
   }
@@ -153,24 +166,16 @@ core::Result<CephMember*> find_member(CephRow& row, const std::string& node) {
       fmt::format("node '{}' has no disk in the storage; see `clouduler storage status`", node));
 }
 
-core::Result<CephDisk*> find_disk(CephMember& member, const CephReport& report,
-                                  const std::string& node, const std::string& name) {
-  std::vector<CephDisk*> found;
-  for (CephDisk& disk : member.disks) {
-    const CephOsd* osd = find_osd(report, disk.uuid);
-    const bool is_named = name == disk.device || name == disk.path ||
-                          (osd != nullptr && name == fmt::format("osd.{}", osd->id));
-    const bool is_obvious =
-        name.empty() && is_lasting(disk) && (member.disks.size() == 1 || !is_up(report, disk));
-    if (is_named || is_obvious) found.push_back(&disk);
-  }
-  if (found.size() == 1) return found.front();
-  return core::fail(
-      found.empty() && !name.empty() ? core::Errc::not_found : core::Errc::conflict,
-      fmt::format("{}; use a name such as osd.0 from `clouduler storage status`",
-                  name.empty() ? fmt::format("node {} has several disks, so --old is needed", node)
-                  : found.empty() ? fmt::format("node {} has no disk '{}'", node, name)
-                                  : fmt::format("node {} has several disks '{}'", node, name)));
+const HostSurvey* survey_of(const HostSurveys& surveys, const std::string& node) {
+  return surveys.contains(node) ? &surveys.at(node) : nullptr;
+}
+
+/// With the disk's current name, if its node has reported one.
+std::string disk_in_plan(const CephReport& report, const CephDisk& disk, const HostSurvey* survey) {
+  std::string name = disk_name(&report, disk);
+  if (survey == nullptr || !survey->inventory || !survey->inventory->disks.contains(disk.uuid))
+    return name;
+  return fmt::format("{} ({})", name, describe(survey->inventory->disks.at(disk.uuid)));
 }
 
 OsdIds leaving_osds(const CephRow& row, const CephReport& report) {
@@ -253,11 +258,14 @@ core::Result<CephChange> plan_storage_add(const CephRow& row, const std::vector<
 }
 
 core::Result<CephChange> plan_storage_remove(const CephRow& row, const CephReport& report,
-                                             const std::string& node, const std::string& disk) {
+                                             const std::string& node, const std::string& disk,
+                                             const HostSurveys& surveys) {
   CephChange change{.row = row};
   TRY(CephMember* const member, find_member(change.row, node));
+  std::string name;
   if (!disk.empty()) {
-    TRY(CephDisk* const found, find_disk(*member, report, node, disk));
+    TRY(CephDisk* const found, select_disk(*member, report, node, disk, survey_of(surveys, node)));
+    name = disk_in_plan(report, *found, survey_of(surveys, node));
     found->phase = CephPhase::removing;
   }
   const bool keeps_host = !disk.empty() && std::ranges::any_of(member->disks, is_lasting);
@@ -267,7 +275,7 @@ core::Result<CephChange> plan_storage_remove(const CephRow& row, const CephRepor
     std::erase_if(change.row.restarts, [&](const CephRestart& one) { return one.node == node; });
   }
   if (change.row == row) return change;
-  const std::string what = (keeps_host ? disk + " of node " : "node ") + node;
+  const std::string what = (keeps_host ? name + " of node " : "node ") + node;
   const std::size_t hosts = count_lasting_hosts(change.row);
   if (hosts < kMinCephCopies) {
     return refuse_change(fmt::format(
@@ -302,15 +310,18 @@ core::Result<CephChange> plan_storage_replace(const CephRow& row, const CephRepo
   TRY(CephMember* const member, find_member(without, disk.node));
   const DeviceFacts& facts = surveys.at(disk.node).devices.at(disk.device);
   const bool is_repeated = std::ranges::any_of(member->disks, [&](const CephDisk& one) {
-    return is_lasting(one) && one.path == facts.path &&
-           (one.phase == CephPhase::adding || (one.uuid == facts.osd_uuid && is_up(report, one)));
+    return is_lasting(one) &&
+           (one.phase == CephPhase::adding ? one.path == facts.path
+                                           : one.uuid == facts.osd_uuid && is_up(report, one));
   });
   if (is_repeated && (old_disk.empty() || !std::ranges::all_of(member->disks, is_lasting))) {
     return CephChange{.row = row};
   }
-  TRY(CephDisk* const old, find_disk(*member, report, disk.node, old_disk));
+  const HostSurvey* survey = survey_of(surveys, disk.node);
+  TRY(CephDisk* const old, select_disk(*member, report, disk.node, old_disk, survey));
+  const std::string what =
+      fmt::format("{} of node {}", disk_in_plan(report, *old, survey), disk.node);
   old->phase = CephPhase::removing;
-  const std::string what = fmt::format("{} of node {}", old->device, disk.node);
   // A disk that is down stays in Ceph until the data has two current copies without it.
   if (is_up(report, *old)) TRY_VOID(check_removal(row, without, report, what));
   TRY(CephChange change, add_disks(without, {disk}, surveys, random));

@@ -33,12 +33,15 @@ struct CephChange {
 core::Result<CephChange> plan_storage_init(const CephRow& row, const std::vector<NewDisk>& disks,
                                            const HostSurveys& surveys, core::Random& random);
 
+/// `surveys` also has the existing hosts that respond.
 core::Result<CephChange> plan_storage_add(const CephRow& row, const std::vector<NewDisk>& disks,
                                           const HostSurveys& surveys, core::Random& random);
 
-/// `disk` is a device, `osd.N`, or empty for the node with all its disks.
+/// `disk` is a device, `osd.N`, or empty for the node with all its disks. `surveys` has the node
+/// with that device, unless it does not respond.
 core::Result<CephChange> plan_storage_remove(const CephRow& row, const CephReport& report,
-                                             const std::string& node, const std::string& disk);
+                                             const std::string& node, const std::string& disk,
+                                             const HostSurveys& surveys = {});
 
 /// An empty `old_disk` selects the node's only disk, or the only one that is down.
 core::Result<CephChange> plan_storage_replace(const CephRow& row, const CephReport& report,

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "containers/model/spec/service_spec.h"
 
 // The reports of a machine and of Ceph. These structs are sent between nodes, so only append
-// fields.
+// fields. Release 0.4 rejects those beyond `kFieldsAtFirst` unless they are empty.
 
 namespace container {
 
@@ -19,6 +20,9 @@ inline constexpr std::uint16_t kCephLastDaemonPort = 7300;
 inline constexpr std::uint16_t kCephGatewayPort = 7480;
 
 inline constexpr const char* kCephDrivePath = "/mnt/clouduler/ceph";
+
+/// The name that `wipefs` and udev have for the label of an OSD.
+inline constexpr const char* kOsdSignature = "ceph_bluestore";
 
 /// Ceph's files on one machine.
 struct CephSetup {
@@ -50,6 +54,37 @@ struct DeviceFacts {
 struct SurveyRequest {
   Words devices = {};
   Words peers = {};  // Addresses whose Ceph ports are to be tried.
+  bool operator==(const SurveyRequest&) const = default;
+};
+
+/// A device with the label of an OSD, as it is now.
+struct LabelledDisk {
+  std::string uuid = {};  // Of the OSD. Empty: the device has no label.
+  std::string fsid = {};  // Empty: the label is corrupt, or the formatting was interrupted.
+  std::string name = {};  // The kernel's, which can change at any boot.
+  std::string path = {};  // A name that a reboot does not change, or else `name`.
+  std::string serial = {};
+  bool is_linked = true;  // The OSD's link `block` leads to it.
+  bool operator==(const LabelledDisk&) const = default;
+};
+
+struct InventoryRequest {
+  std::string device = {};  // A path or an OSD's UUID, for HostInventory::requested.
+  bool checks_clients = false;
+  bool operator==(const InventoryRequest&) const = default;
+};
+
+struct HostInventory {
+  /// Of this machine's OSDs, by UUID. A disk is left out if it is missing or cannot be read.
+  std::map<std::string, LabelledDisk> disks = {};
+  LabelledDisk requested = {};
+  bool is_drive_open = false;  // Every local user can enter the drive's mount.
+  // With `checks_clients`:
+  bool has_aes256k = false;  // Its Ceph creates keys of that type.
+  std::uint32_t kernel_major = 0;
+  bool has_kernel_client = true;
+  bool has_fuse_client = true;
+  bool operator==(const HostInventory&) const = default;
 };
 
 /// The inputs of the checks that a machine must pass before it gets Ceph or a disk.
@@ -63,6 +98,9 @@ struct HostSurvey {
   std::vector<std::uint16_t> busy_ports;
   Words blocked;  // ADDRESS:PORT of the peers that a firewall blocks.
   std::map<std::string, DeviceFacts> devices;
+  /// The node that asked fills this in. None: the machine runs release 0.4.
+  std::optional<HostInventory> inventory;
+  static constexpr std::size_t kFieldsAtFirst = 9;
 };
 
 struct CephOsd {
@@ -82,8 +120,36 @@ struct CephGroup {
   bool is_active = false;
   std::uint64_t epoch = 0;  // Of the OSD map on which these facts are based.
   std::vector<std::uint32_t> acting;
-  std::vector<std::uint32_t> complete;  // The OSDs that lack none of its objects.
+  std::vector<std::uint32_t> complete;  // The OSDs that have all its objects, undamaged.
   bool operator==(const CephGroup&) const = default;
+};
+
+/// One of Ceph's health checks that fails.
+struct CephCheck {
+  std::string code;  // Such as MDS_DAMAGE.
+  bool is_error = false;
+  bool operator==(const CephCheck&) const = default;
+};
+
+/// Our own check for `ceph osd pause`, which Ceph reports like any other flag.
+inline constexpr const char* kOsdsPaused = "OSDS_PAUSED";
+
+/// A placement group whose copies differ.
+struct InconsistentGroup {
+  enum class Need : std::uint8_t {
+    wait,    // Ceph is checking it, or its details were not read.
+    scrub,   // Ceph no longer has the details.
+    repair,  // Checksums identify a good copy of each object.
+    review,  // They do not, or a repair has failed.
+  };
+  std::string id;
+  Need need = Need::wait;
+  bool operator==(const InconsistentGroup&) const = default;
+};
+
+enum class ReportScope : std::uint8_t {
+  all,
+  maps,  // Needs only the monitors, so it is quick during a failover.
 };
 
 struct CephReport {
@@ -100,7 +166,11 @@ struct CephReport {
   Words unsafe_pools;                   // They keep too few copies, or accept writes with one.
   Words health;                         // Ceph's own warnings.
   bool is_full = false;                 // A disk is so full that Ceph refuses writes.
+  std::vector<CephCheck> checks;
+  std::vector<InconsistentGroup> inconsistent;
+  std::optional<std::uint32_t> reconnect_timeout_sec;  // Of the metadata servers.
   bool operator==(const CephReport&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 13;
 };
 
 inline const CephOsd* find_osd(const CephReport& report, const std::string& uuid) {

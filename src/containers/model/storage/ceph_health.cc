@@ -5,11 +5,68 @@
 #include <algorithm>
 #include <map>
 
+#include "containers/model/storage/ceph_settings.h"
+#include "containers/model/storage/disk_names.h"
+
 namespace container {
 namespace {
 
 constexpr std::uint32_t kCephFullPercent = 95;
 constexpr std::uint32_t kLastSpaceWarningPercent = 85;
+
+/// Prefixes of the errors that affect neither the data nor access to it.
+constexpr std::string_view kHarmlessChecks[] = {"MGR_MODULE_", "AUTH_INSECURE_", "DASHBOARD_",
+                                                "TELEMETRY_", "DAEMON_OLD_VERSION"};
+
+/// The checks with an effect that does not follow from their severity.
+constexpr std::pair<std::string_view, CephCondition> kCheckEffects[] = {
+    {"MDS_DAMAGE", CephCondition::unavailable},
+    {"MDS_READ_ONLY", CephCondition::unavailable},
+    {"OBJECT_UNFOUND", CephCondition::unavailable},
+    {kOsdsPaused, CephCondition::unavailable},
+    {"POOL_FULL", CephCondition::unavailable}};
+
+CephCondition effect_of(const CephCheck& check) {
+  for (const auto& [code, effect] : kCheckEffects) {
+    if (check.code == code) return effect;
+  }
+  const auto matches = [&check](std::string_view prefix) { return check.code.starts_with(prefix); };
+  return !check.is_error || std::ranges::any_of(kHarmlessChecks, matches) ? CephCondition::healthy
+                                                                          : CephCondition::degraded;
+}
+
+/// A check can only make the condition worse.
+void assess_checks(const CephReport& report, CephHealth& health) {
+  for (const CephCheck& check : report.checks) {
+    const CephCondition effect = effect_of(check);
+    if (!check.is_error && effect == CephCondition::healthy) continue;
+    health.errors.push_back(check.code);
+    health.warnings.push_back(
+        fmt::format("Ceph reports the error {}{}; see `ceph health detail`", check.code,
+                    effect == CephCondition::healthy ? ", which does not affect the data" : ""));
+    if (effect <= health.condition) continue;
+    health.condition = effect;
+    health.summary = fmt::format("{}, because Ceph reports {}",
+                                 effect == CephCondition::degraded
+                                     ? "the storage may not survive another failure"
+                                     : "some data cannot be read or written",
+                                 check.code);
+  }
+  const auto stuck = std::ranges::find(report.inconsistent, InconsistentGroup::Need::review,
+                                       &InconsistentGroup::need);
+  if (stuck != report.inconsistent.end()) {
+    health.warnings.push_back(
+        fmt::format("the placement group {} cannot be repaired automatically; see \"Copies are "
+                    "corrupt\" in docs/how-to/containers-own-storage.md",
+                    stuck->id));
+  }
+  if (report.reconnect_timeout_sec.value_or(kSafeReconnectTimeoutSec) < kSafeReconnectTimeoutSec) {
+    health.warnings.push_back(
+        fmt::format("mds_reconnect_timeout is {} s, so the loss of a host can evict the kernel "
+                    "mounts of healthy nodes; run `ceph config set mds mds_reconnect_timeout {}`",
+                    *report.reconnect_timeout_sec, kSafeReconnectTimeoutSec));
+  }
+}
 
 std::size_t count_others(const Words& names, const std::string& name) {
   return names.size() - static_cast<std::size_t>(std::ranges::count(names, name));
@@ -44,9 +101,12 @@ void assess_space(const CephReport& report, CephHealth& health) {
        {kCephFullPercent, kLastSpaceWarningPercent, kFirstSpaceWarningPercent}) {
     if (health.fullest_percent < limit) continue;
     health.warnings.push_back(
-        fmt::format("a storage disk is more than {} % full, and all writes stop at {} %; delete "
+        fmt::format("a storage disk is more than {} % full, and all writes stop at {} %{}; delete "
                     "data, or add disks with `clouduler storage add`",
-                    limit, kCephFullPercent));
+                    limit, kCephFullPercent,
+                    limit == kLastSpaceWarningPercent
+                        ? "; kernel mounts already sync every write, which is slow"
+                        : ""));
     break;
   }
 }
@@ -58,7 +118,7 @@ void warn_of_failed_disks(const CephRow& row, const CephReport& report, Words& w
       if (disk.phase != CephPhase::active || is_up(report, disk)) continue;
       warnings.push_back(fmt::format(
           "the disk {} of node {} is down; if it has failed, run `clouduler storage replace`",
-          disk.device, node));
+          disk_name(&report, disk), node));
     }
   }
 }
@@ -76,7 +136,7 @@ void assess_condition(const CephRow& row, const CephReport& report, CephHealth& 
     health.condition = condition;
     health.summary = std::move(summary);
   };
-  if (!report.has_statistics) {
+  if (!report.has_statistics || report.groups.empty()) {
     return set(CephCondition::unknown,
                "no Ceph manager responds, so the number of copies is unknown");
   }
@@ -93,6 +153,11 @@ void assess_condition(const CephRow& row, const CephReport& report, CephHealth& 
   if (report.is_full) {
     return set(CephCondition::unavailable,
                "a disk is full, so nothing can be written until you delete data or add disks");
+  }
+  if (!report.inconsistent.empty()) {
+    return set(CephCondition::degraded,
+               copies < kMinCephCopies ? "some copies are corrupt, so another failure can lose data"
+                                       : "some data has a corrupt copy and only two good ones");
   }
   if (copies < kMinCephCopies) {
     return set(CephCondition::degraded,
@@ -157,7 +222,8 @@ std::size_t current_copies(const CephReport& report, const OsdIds& without) {
 std::string why_disks_are_needed(const CephReport& report, const OsdIds& osds) {
   if (!report.has_statistics) return "no Ceph manager responds, so the copies cannot be counted";
   if (all_groups_are_active(report) && current_copies(report, osds) >= kMinCephCopies) return "";
-  return "some data would have fewer than two current copies";
+  return std::string("some data would have fewer than two current copies") +
+         (report.inconsistent.empty() ? "" : ", because corrupt copies do not count");
 }
 
 std::string why_daemon_is_needed(const CephReport& report, const std::string& node,
@@ -210,6 +276,7 @@ CephHealth assess(const CephRow& row, const CephReport* report) {
                         "hosts are up and connected"};
   if (report != nullptr) {
     assess_condition(row, *report, health);
+    assess_checks(*report, health);
     assess_space(*report, health);
     warn_of_failed_disks(row, *report, health.warnings);
     if (report->is_rebuilding && report->object_copies != 0) {

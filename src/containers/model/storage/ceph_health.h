@@ -56,6 +56,7 @@ struct CephHealth {
   std::uint64_t used_bytes = 0;
   /// They have no figures that change often, so that they can be stored in the command log.
   Words warnings = {};
+  Words errors = {};  // The codes of Ceph's errors, and of its warnings that affect the data.
 };
 
 /// `report` is null if Ceph does not respond.

@@ -38,7 +38,7 @@ enum class CephStage : std::uint8_t {
 
 struct CephDisk {
   std::string uuid;    // Of its OSD. Chosen before the device is formatted.
-  std::string device;  // As the operator named it.
+  std::string device;  // As the operator named it at setup. It may mean another device now.
   std::string path;    // A name of the same device that a reboot does not change, if it has one.
   CephPhase phase = CephPhase::adding;
   bool operator==(const CephDisk&) const = default;

@@ -19,10 +19,18 @@ struct CephStep {
     add_disk,      // Creates the OSD of `disk`. The driver checks the device first.
     add_drive,
     add_gateway,
-    stop_disk,  // Stops the OSD of `disk` for good, and leaves the device as it is.
-    stop_host,  // Stops what add_host has created.
-    restart,    // Restarts `daemon`.
+    stop_disk,     // Stops the OSD of `disk` for good, and leaves the device as it is.
+    stop_host,     // Stops what add_host has created.
+    restart,       // Restarts `daemon`.
+    update_files,  // Brings the files of an earlier release up to date.
+    link_disk,     // Points the OSD of `disk` to `disk.path`, which has its label.
+    wipe_disk,  // Erases the labels of `disk.path`, if it is unused and still has those of `disk`.
+    protect_drive,  // Closes the directory above the drive's mount to other users than root.
     // In the Ceph cluster.
+    update_settings,  // Applies `settings`, except where the operator has changed an option.
+    evict_client,     // Blocklists the client `subject`.
+    scrub_group,      // Starts a deep scrub of the placement group `subject`.
+    repair_group,     // Starts its repair.
     create_file_system,
     create_gateway_pools,
     drain_disk,   // Takes the weight from the OSD of `disk`.
@@ -42,6 +50,8 @@ struct CephStep {
   CephDisk disk = {};
   CephDaemon daemon = CephDaemon::monitor;
   Words warnings = {};
+  std::string subject = {};  // For a disk, its name in messages.
+  Texts settings = {};
 };
 
 }  // namespace container

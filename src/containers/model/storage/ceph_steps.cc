@@ -4,8 +4,11 @@
 
 #include <algorithm>
 
+#include "containers/model/drives/mounts.h"
 #include "containers/model/storage/ceph_changes.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/ceph_settings.h"
+#include "containers/model/storage/disk_names.h"
 #include "containers/model/storage/host_checks.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -23,8 +26,13 @@ bool is_node_reachable(const State& state, const std::string& name) {
   return node != nullptr && node->is_reachable;
 }
 
-CephStep step_of(StepKind kind, const std::string& node, const CephDisk& disk = {}) {
-  return {.kind = kind, .node = node, .name = ceph_name(node), .disk = disk};
+CephStep step_of(StepKind kind, const std::string& node, const CephDisk& disk = {},
+                 const CephReport* report = nullptr) {
+  return {.kind = kind,
+          .node = node,
+          .name = ceph_name(node),
+          .disk = disk,
+          .subject = disk_name(report, disk)};
 }
 
 CephStep restart_step(const CephRestart& restart) {
@@ -68,14 +76,31 @@ std::string why_osd_stays(const CephRow& row, const CephReport& report, const Ce
   return why_disks_are_needed(report, {osd.id});
 }
 
+Texts wanted_settings(const State& state) {
+  std::uint64_t least = UINT64_MAX;
+  for (const auto& [name, member] : state.ceph.members) {
+    const NodeRow* node = find_node(state, member_named(state, name));
+    const auto disks = static_cast<std::uint64_t>(std::ranges::count_if(
+        member.disks, [](const CephDisk& disk) { return disk.phase != CephPhase::removing; }));
+    if (disks != 0)
+      least = std::min(least, node == nullptr ? 0 : node->facts.capacity.memory_bytes / disks);
+  }
+  return ceph_settings(least);
+}
+
 class CephPlanner {
  public:
-  CephPlanner(const State& state, const std::string& self, const CephSetup& setup,
+  CephPlanner(const State& state, const std::string& self, const CephMachine& machine,
               const CephAnswer& answer)
-      : state_(state), row_(state.ceph), self_(self), setup_(setup), answer_(answer) {
+      : state_(state),
+        row_(state.ceph),
+        self_(self),
+        machine_(machine),
+        setup_(machine.setup),
+        answer_(answer) {
     const auto found = row_.members.find(self);
     // A new machine can have the name of a member that is gone.
-    if (found != row_.members.end() && found->second.address == setup.address) {
+    if (found != row_.members.end() && found->second.address == setup_.address) {
       member_ = &found->second;
     }
   }
@@ -87,6 +112,8 @@ class CephPlanner {
     if (ceph_coordinator(state_) == self_) coordinate();
     stop_removed_daemons();
     add_own_parts();
+    maintain();
+    if (may_repair_) repair_one_group();  // Last, because Ceph can defer a repair for a long time.
     return std::move(plan_);
   }
 
@@ -119,7 +146,10 @@ class CephPlanner {
       add(StepKind::configure);
       plan_.steps.back().monitors = std::move(monitors);
     } else if (row_.stage == CephStage::planned) {
-      if (member_ != nullptr && row_.founder == self_) add(StepKind::found);
+      if (member_ != nullptr && row_.founder == self_) {
+        add(StepKind::found);
+        plan_.steps.back().settings = wanted_settings(state_);
+      }
     } else if (!setup_.has_keys) {
       add(StepKind::install_keys);
     } else {
@@ -142,15 +172,26 @@ class CephPlanner {
     }
   }
 
-  void add_disk(const CephDisk& disk) {
-    // The OSD of an exchanged disk must not open its successor.
-    for (const CephDisk& old : member_->disks) {
-      if (old.phase == CephPhase::removing && old.path == disk.path &&
-          std::ranges::count(setup_.disks, old.uuid) != 0) {
-        return add(StepKind::stop_disk, old);
-      }
-    }
+  /// A reboot can rename a disk after its formatting has begun.
+  void add_disk(CephDisk disk) {
+    if (machine_.disks.contains(disk.uuid)) disk.path = machine_.disks.at(disk.uuid).path;
     add(StepKind::add_disk, disk);
+  }
+
+  void maintain() {
+    if (!machine_.has_current_files) add(StepKind::update_files);
+    for (const auto& [uuid, disk] : machine_.disks) {
+      if (!disk.is_linked)
+        add(StepKind::link_disk, {.uuid = uuid, .device = disk.name, .path = disk.path});
+    }
+    const auto found = row_.members.find(self_);
+    if (member_ == nullptr && found != row_.members.end() && !setup_.monitor.empty() &&
+        found->second.phase != CephPhase::removing) {
+      plan_.problem = fmt::format(
+          "its address has changed from {} to {}, but Ceph needs the old one; restore it, or see "
+          "\"Change a host's address\" in docs/how-to/containers-own-storage.md",
+          found->second.address, setup_.address);
+    }
   }
 
   /// The row is no evidence of a removal, because a forced quorum recovery can set it back.
@@ -180,6 +221,10 @@ class CephPlanner {
 
   void coordinate() {
     remove_one_part();
+    if (Texts settings = wanted_settings(state_); settings != machine_.applied_settings) {
+      add(StepKind::update_settings);
+      plan_.steps.back().settings = std::move(settings);
+    }
     if (!row_.restarts.empty() && !is_node_reachable(state_, row_.restarts.front().node)) {
       add(StepKind::cancel_restarts);
     }
@@ -191,7 +236,7 @@ class CephPlanner {
       finish_setup();
     } else {
       if (row_.gateways == CephGateways::requested) add(StepKind::create_gateway_pools);
-      if (row_.restarts.empty()) update_warnings();
+      update_warnings();
     }
   }
 
@@ -204,10 +249,25 @@ class CephPlanner {
   }
 
   void update_warnings() {
-    Words warnings = assess(row_, report()).warnings;
-    if (!answer_ || warnings == row_.warnings) return;
+    CephHealth health = assess(row_, report());
+    // A restart degrades the storage on purpose.
+    if (!answer_ || (!row_.restarts.empty() && health.errors.empty())) return;
+    // The damage is recorded as an event before it is repaired.
+    may_repair_ = health.warnings == row_.warnings;
+    if (may_repair_) return;
     add(StepKind::record_warnings);
-    plan_.steps.back().warnings = std::move(warnings);
+    plan_.steps.back().warnings = std::move(health.warnings);
+  }
+
+  void repair_one_group() {
+    using Need = InconsistentGroup::Need;
+    if (report() == nullptr) return;
+    for (const InconsistentGroup& group : report()->inconsistent) {
+      if (group.need != Need::scrub && group.need != Need::repair) continue;
+      add(group.need == Need::scrub ? StepKind::scrub_group : StepKind::repair_group);
+      plan_.steps.back().subject = group.id;
+      return;
+    }
   }
 
   /// One at a time, because each removal changes what the next may take away.
@@ -223,10 +283,10 @@ class CephPlanner {
         if (ceph == nullptr) continue;
         const CephOsd* osd = find_osd(*ceph, disk.uuid);
         if (osd == nullptr || why_osd_stays(row_, *ceph, *osd).empty()) {
-          return plan_.steps.push_back(step_of(StepKind::purge_disk, node, disk));
+          return plan_.steps.push_back(step_of(StepKind::purge_disk, node, disk, ceph));
         }
         if (must_drain(row_, *osd) && osd->has_weight && !any_disk_is_being_added(row_)) {
-          return plan_.steps.push_back(step_of(StepKind::drain_disk, node, disk));
+          return plan_.steps.push_back(step_of(StepKind::drain_disk, node, disk, ceph));
         }
       }
     }
@@ -235,9 +295,11 @@ class CephPlanner {
   const State& state_;
   const CephRow& row_;
   const std::string& self_;
+  const CephMachine& machine_;
   const CephSetup& setup_;
   const CephAnswer& answer_;
   const CephMember* member_ = nullptr;
+  bool may_repair_ = false;
   CephPlan plan_;
 };
 
@@ -252,7 +314,7 @@ void record_in_member(SetCeph& command, const CephStep& step) {
   } else if (step.kind == StepKind::add_disk && has_disk && is_being_added(*disk)) {
     disk->phase = CephPhase::active;
   } else if (step.kind == StepKind::purge_disk && has_disk) {
-    command.event = fmt::format("{} of node {} has left the storage", disk->device, step.node);
+    command.event = fmt::format("{} of node {} has left the storage", step.subject, step.node);
     member.disks.erase(disk);
   } else if (step.kind == StepKind::remove_host && member.phase == CephPhase::removing) {
     command.row.members.erase(found);
@@ -272,9 +334,37 @@ const char* ceph_daemon_text(CephDaemon daemon) {
 
 }  // namespace
 
-CephPlan plan_ceph(const State& state, const std::string& self, const CephSetup& setup,
+CephPlan plan_ceph(const State& state, const std::string& self, const CephMachine& machine,
                    const CephAnswer& report) {
-  return CephPlanner(state, self, setup, report).plan();
+  return CephPlanner(state, self, machine, report).plan();
+}
+
+std::vector<CephStep> plan_evictions(const State& state, const CephReport& report,
+                                     const Words& unresponsive) {
+  std::vector<CephStep> steps;
+  if (!report.active_metadata_server.empty()) return steps;
+  for (const std::string& node : unresponsive) {
+    const std::string name = ceph_name(node);
+    const bool is_down = std::ranges::count(report.monitors, name) != 0 &&
+                         std::ranges::count(report.quorum, name) == 0 &&
+                         std::ranges::none_of(report.osds, [&](const CephOsd& osd) {
+                           return osd.is_up && osd.host == name;
+                         });
+    const MountRow& mount = mount_of(state, member_named(state, node), kCephDrive);
+    if (!is_down || mount.client.empty() || mount.phase == MountPhase::fenced) continue;
+    steps.push_back({.kind = StepKind::evict_client, .node = node, .subject = mount.client});
+  }
+  return steps;
+}
+
+bool is_cancelled(const CephRow& row, const CephStep& step) {
+  const auto member = row.members.find(step.node);
+  if (step.kind != StepKind::add_host && step.kind != StepKind::add_disk) return !row.exists();
+  if (member == row.members.end() || member->second.phase == CephPhase::removing) return true;
+  return step.kind == StepKind::add_disk &&
+         std::ranges::none_of(member->second.disks, [&](const CephDisk& disk) {
+           return disk.uuid == step.disk.uuid && is_being_added(disk);
+         });
 }
 
 std::string ceph_coordinator(const State& state) {
@@ -327,11 +417,19 @@ std::string describe(const CephStep& step) {
     case StepKind::stop_host: return "stop Ceph on node " + step.node;
     case StepKind::restart:
       return fmt::format("restart the {} of node {}", ceph_daemon_text(step.daemon), step.node);
+    case StepKind::update_files: return "update Ceph's systemd and needrestart files";
+    case StepKind::link_disk: return "point an OSD to its renamed disk " + step.disk.device;
+    case StepKind::wipe_disk: return "wipe " + step.disk.path;
+    case StepKind::protect_drive: return "close the drive to local users";
+    case StepKind::update_settings: return "update Ceph's settings";
+    case StepKind::evict_client:
+      return fmt::format("evict client {} of the failed node {}", step.subject, step.node);
+    case StepKind::scrub_group: return "start a deep scrub of placement group " + step.subject;
+    case StepKind::repair_group: return "start the repair of placement group " + step.subject;
     case StepKind::create_file_system: return "create the file system";
     case StepKind::create_gateway_pools: return "create the pools for S3";
     case StepKind::drain_disk:
-    case StepKind::purge_disk:
-      return fmt::format("remove {} of node {}", step.disk.device, step.node);
+    case StepKind::purge_disk: return fmt::format("remove {} of node {}", step.subject, step.node);
     case StepKind::remove_host: return "remove the monitor of node " + step.node;
     case StepKind::finish:
     case StepKind::cancel_restarts:
@@ -358,7 +456,8 @@ Words pending_ceph_work(const State& state, const CephReport* report) {
       if (is_being_added(disk)) add(step_of(StepKind::add_disk, node, disk), if_down(node));
       if (disk.phase != CephPhase::removing) continue;
       const CephOsd* osd = report ? find_osd(*report, disk.uuid) : nullptr;
-      add(step_of(StepKind::purge_disk, node, disk), osd ? why_osd_stays(row, *report, *osd) : "");
+      add(step_of(StepKind::purge_disk, node, disk, report),
+          osd ? why_osd_stays(row, *report, *osd) : "");
     }
   }
   if (row.stage == CephStage::founded && work.empty()) {
@@ -368,7 +467,7 @@ Words pending_ceph_work(const State& state, const CephReport* report) {
     const Words nodes = members_without_drive(state);
     work.push_back(
         nodes.empty()
-            ? "waiting for Ceph to report three copies"
+            ? "waiting for Ceph to report three copies and no errors"
             : fmt::format("waiting for node {} to mount the drive; see `clouduler drive ls`",
                           fmt::join(nodes, ", ")));
   }

@@ -23,9 +23,26 @@ struct CephPlan {
 /// Ceph's report, or why there is none.
 using CephAnswer = std::optional<core::Result<CephReport>>;
 
+/// The planning node's machine.
+struct CephMachine {
+  CephSetup setup;
+  std::map<std::string, LabelledDisk> disks = {};
+  // What this daemon process has done:
+  bool has_current_files = false;
+  Texts applied_settings = {};
+};
+
 /// The work of the node named `self`. Requires a row that exists.
-CephPlan plan_ceph(const State& state, const std::string& self, const CephSetup& setup,
+CephPlan plan_ceph(const State& state, const std::string& self, const CephMachine& machine,
                    const CephAnswer& report);
+
+/// A new metadata server serves no client until all have reconnected or are evicted. This evicts
+/// the mounts of the `unresponsive` nodes that Ceph considers down too, while no server is active.
+std::vector<CephStep> plan_evictions(const State& state, const CephReport& report,
+                                     const Words& unresponsive);
+
+/// Whether an operator has withdrawn the change that a running step belongs to.
+bool is_cancelled(const CephRow& row, const CephStep& step);
 
 /// The reachable member that does the work which belongs to no machine. Empty: there is none.
 std::string ceph_coordinator(const State& state);

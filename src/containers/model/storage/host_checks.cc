@@ -27,6 +27,25 @@ bool is_needed_for(CephRole role, const std::string& package) {
   return role == (package == "radosgw" ? CephRole::gateway : CephRole::member);
 }
 
+/// Without a client, the setup would format the disks and then wait for the mount forever.
+void check_clients(const HostInventory& inventory, HostFindings& found) {
+  constexpr std::uint32_t kFirstKernelWithAes256k = 7;
+  const bool lacks_key_type = inventory.has_kernel_client && inventory.has_aes256k &&
+                              inventory.kernel_major < kFirstKernelWithAes256k;
+  const std::string why =
+      lacks_key_type
+          ? "its Ceph creates aes256k keys, which the kernel's client supports only from Linux 7.0"
+          : "it cannot use the kernel's CephFS client";
+  if ((lacks_key_type || !inventory.has_kernel_client) && !inventory.has_fuse_client) {
+    found.problems.push_back(why +
+                             ", and it cannot use ceph-fuse; load the kernel module fuse, and do "
+                             "not set `ceph.client: kernel`");
+  } else if (lacks_key_type) {
+    found.warnings.push_back(why +
+                             ", so it may have to use ceph-fuse, which is slower with small files");
+  }
+}
+
 void check_new_member(const HostSurvey& survey, Words& problems) {
   const std::string& address = survey.setup.address;
   if (address.starts_with("127.") || address.find(':') != std::string::npos) {
@@ -71,6 +90,8 @@ HostFindings check_ceph_host(const HostSurvey& survey, const std::string& fsid, 
   if (auto problem = setup_problem(survey.setup, fsid, CephRole::member); !problem.empty()) {
     found.problems.push_back(std::move(problem));
   }
+  if (survey.inventory && found.problems.empty() && !survey.setup.has_drive)
+    check_clients(*survey.inventory, found);
   if (survey.setup.monitor.empty()) check_new_member(survey, found.problems);
   const std::uint64_t needed = kHostMemoryBytes + disks * kDiskMemoryBytes;
   if (survey.memory_bytes < needed) {
@@ -109,8 +130,9 @@ std::string device_problem(const std::string& device, const DeviceFacts& facts,
     return fmt::format(
         "{} holds data ({}); choose a blank device, or if nobody needs that data, {}", device,
         fmt::join(facts.signatures, ", "),
-        facts.is_file ? "delete the file and create it again with `fallocate`"
-                      : "erase it with `wipefs --all`");
+        facts.signatures == Words{kOsdSignature} ? "erase it with `clouduler storage wipe`"
+        : facts.is_file ? "delete the file and create it again with `fallocate`"
+                        : "erase it with `wipefs --all " + facts.path + "`");
   }
   if (facts.bytes < kMinDiskBytes) {
     return fmt::format("{} has {}; use at least {}", device, core::size_text(facts.bytes),
@@ -121,6 +143,13 @@ std::string device_problem(const std::string& device, const DeviceFacts& facts,
                        device);
   }
   return "";
+}
+
+std::string open_drive_warning(const Words& nodes) {
+  return fmt::format(
+      "every local user of node {} can reach the volumes on the storage; run `clouduler storage "
+      "protect`",
+      fmt::join(nodes, ", "));
 }
 
 }  // namespace container

@@ -28,4 +28,7 @@ HostFindings check_ceph_host(const HostSurvey& survey, const std::string& fsid, 
 std::string device_problem(const std::string& device, const DeviceFacts& facts,
                            const std::string& uuid);
 
+/// For the nodes that have HostInventory::is_drive_open.
+std::string open_drive_warning(const Words& nodes);
+
 }  // namespace container

@@ -399,10 +399,11 @@ Section own_storage_section() {
   return {"Storage", {
     {kRead, "/v1/storage", kViewer, kNoBody, with<show_storage>,
      "Asks Ceph for the state of the cluster's own storage. `copies` counts the current copies of "
-     "the data that has the fewest, and `pending` lists the unfinished work.",
+     "the data that has the fewest, and `pending` lists the unfinished work. A disk's `device` is "
+     "empty if its current name is unknown.",
      {.response = "Storage"}},
     {kPost, "/v1/storage/init", kAdmin, kListenerLimit, with<change_storage, Change::init>,
-     "Begins to set up the storage. This and the next five routes return 409 with one line for "
+     "Begins to set up the storage. This and the next seven routes return 409 with one line for "
      "each failed check. An empty `plan` means that the change is already recorded. With the "
      "`plan` of a dry run in the request, any other plan is refused.",
      {.request = "{disks:[{node:str, device:str}], dry_run?:bool, plan?:[str]}",
@@ -423,6 +424,14 @@ Section own_storage_section() {
      {.request = "{node?:str, dry_run?:bool, plan?:[str]}", .response = "StoragePlan"}},
     {kPost, "/v1/storage/forget", kAdmin, kListenerLimit, with<change_storage, Change::forget>,
      "Drops the cluster's record of the storage. Ceph and the drive keep running.",
+     {.request = "{dry_run?:bool, plan?:[str]}", .response = "StoragePlan"}},
+    {kPost, "/v1/storage/wipe", kAdmin, kListenerLimit, with<change_storage, Change::wipe>,
+     "Erases the labels of a stopped OSD that Ceph has released, or whose cluster has the fsid "
+     "`destroy_all_data`. `device` is a path or the OSD's UUID.",
+     {.request = "{node:str, device:str, destroy_all_data?:str, dry_run?:bool, plan?:[str]}",
+      .response = "StoragePlan"}},
+    {kPost, "/v1/storage/protect", kAdmin, kListenerLimit, with<change_storage, Change::protect>,
+     "Closes the directory above the drive's mount to all users but root, on every node.",
      {.request = "{dry_run?:bool, plan?:[str]}", .response = "StoragePlan"}},
     {kPost, "/v1/storage/buckets", kAdmin, kListenerLimit, with<create_storage_bucket>,
      "Starts an S3 gateway on every node, and returns the keys of a bucket, which it creates if "

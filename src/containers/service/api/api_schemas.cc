@@ -125,8 +125,10 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "state?:'initializing'|'healthy'|'degraded'|'unavailable'|'unknown', summary?:str, "
     "copies?:uint|null, rebuilt_percent?:uint|null, total_bytes?:uint|null, used_bytes?:uint|null, "
     "gateways?:bool, hosts?:[{node:str, address:str, monitor:str, metadata_server:str, "
-    "disks:[{device:str, osd:str|null, state:str, total_bytes:uint|null, used_bytes:uint|null}]}], "
-    "pending?:[str], problems?:[{node:str, text:str}], warnings?:[str], ceph_health?:[str]}"},
+    "disks:[{device:str, osd:str|null, state:str, total_bytes:uint|null, used_bytes:uint|null, "
+    "kernel_name:str|null, path:str|null, serial:str|null, uuid:str}]}], "
+    "pending?:[str], problems?:[{node:str, text:str}], warnings?:[str], ceph_health?:[str], "
+    "ceph_errors?:[str]}"},
   {"StoragePlan", "{plan:[str], warnings:[str]}"},
   {"RegistryLogin", "{registry:str, username:str, changed_at:str|null}"},
   {"Settings", "{node_timeout:str, fence_timeout:str, probe_interval:str, stop_grace:str, "

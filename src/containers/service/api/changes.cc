@@ -192,6 +192,8 @@ ApiTask change_node(ApiCall& call) {
     for (const std::string& warning : drain_volume_warnings(*view, node)) {
       response["warnings"].push_back(warning);
     }
+    const std::string warning = co_await storage_drain_warning(call, call.name);
+    if (!warning.empty()) response["warnings"].push_back(warning);
   }
   co_return response;
 }

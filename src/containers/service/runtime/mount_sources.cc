@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/secret/volume_options.h"
@@ -20,6 +21,10 @@ using core::Result;
 using ports::Task;
 
 namespace {
+
+constexpr core::Time kSeedCheckInterval = std::chrono::milliseconds(250);
+/// Each report is an entry in the command log.
+constexpr core::Time kSeedReportInterval = std::chrono::seconds(5);
 
 /// The mounts that seed their directory, outer directories first. A reader has no claim on its path
 /// and never seeds.
@@ -57,7 +62,8 @@ Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr
       if (mount.upload) {
         // A reader seeds too. Only a missing path is created, so no writer can be using it.
         const std::string token = new_token();
-        CO_TRY_VOID(co_await ports_.files.seed_path(mount.source, mount.path, mount.upload, token));
+        auto work = ports_.files.seed_path(mount.source, mount.path, mount.upload, token);
+        CO_TRY_VOID(co_await follow_copy(run, mount, token, std::move(work)));
       }
       CO_TRY(source, co_await ports_.files.prepare(mount.source, mount.path));
     } else if (mount.kind == MountKind::file) {
@@ -153,19 +159,54 @@ Task<Result<std::string>> MountSources::prepare_subpath(container::StatePtr view
   co_return found->absolute;
 }
 
+std::string MountSources::progress(const container::Run& run) const {
+  return progress_.contains(run) ? progress_.at(run) : "";
+}
+
+Task<void> MountSources::report_while_wanted(container::Run run, Mount mount, std::string token) {
+  for (core::Time reported = ports_.timers.now(); is_wanted(run);) {
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kSeedCheckInterval);
+    if (ports_.timers.now() < reported + kSeedReportInterval) continue;
+    reported = ports_.timers.now();
+    const std::string count = ports_.files.seed_progress(mount.source, token);
+    progress_[run] = fmt::format("copying the initial files of {} to drive {}{}{}", mount.target,
+                                 mount.source, count.empty() ? "" : ": ", count);
+    on_progress();
+  }
+}
+
+/// Runs a copy to a drive for as long as the run is wanted. fenced: the copy was cancelled.
+Task<Result<void>> MountSources::follow_copy(container::Run run, Mount mount, std::string token,
+                                             Task<Result<void>> copy) {
+  auto reporting = report_while_wanted(run, mount, token);
+  const auto first = co_await ports::first_of(std::move(copy), std::move(reporting));
+  progress_.erase(run);
+  if (first.index() == 0) co_return std::get<0>(first);
+  // The deletion can take as long as the copy, and must not delay a drain.
+  ports::spawn(ports_.executor, ports_.files.abort_seed(mount.source, mount.path, token));
+  co_return core::fail(core::Errc::fenced,
+                       fmt::format("the copy of the initial files of {} was cancelled, because the "
+                                   "instance was stopped or replaced",
+                                   mount.target));
+}
+
 Task<Result<void>> MountSources::seed(Seed from) {
   const Mount& mount = from.mount;
   const std::string token = new_token();
   CO_TRY(const auto directory, co_await ports_.files.begin_seed(mount.source, mount.path, token));
   if (!directory) co_return Result<void>();
-  const auto copied = co_await copy_from_image(from, *directory);
-  if (copied) co_return co_await ports_.files.commit_seed(mount.source, mount.path, token);
+  auto copied = co_await copy_from_image(from, *directory);
+  if (copied) {
+    auto work = ports_.files.commit_seed(mount.source, mount.path, token);
+    copied = co_await follow_copy(from.run, mount, token, std::move(work));
+  }
+  if (copied || copied.error().code == core::Errc::fenced) co_return copied;
 
-  (void)co_await ports_.files.abort_seed(mount.source, mount.path, token);
+  ports::spawn(ports_.executor, ports_.files.abort_seed(mount.source, mount.path, token));
   const std::string problem =
       fmt::format("cannot copy the image's {} to drive:{}/{}: {}", mount.target, mount.source,
                   mount.path, copied.error().context);
-  // Storage such as NFS with root_squash does not let Docker set the owner of a copy.
+  // Storage such as NFS with root_squash does not let root set the owner of a copy.
   if (copied.error().cause != core::Cause::ownership_refused) {
     co_return core::fail(copied.error(),
                          problem + "; mount it with nocopy to start with an empty directory");

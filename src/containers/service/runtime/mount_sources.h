@@ -25,7 +25,12 @@ class MountSources {
                                                               container::Run run,
                                                               container::Words image_volumes);
 
+  /// Describes the run's copy to a drive, once that has taken a few seconds. Otherwise empty.
+  std::string progress(const container::Run& run) const;
+
   ReadUpload read_upload;
+  std::function<bool(const container::Run&)> is_wanted;  // False cancels the run's copy.
+  std::function<void()> on_progress;
 
  private:
   /// A new directory on a drive or in a volume, and the image whose files it gets.
@@ -42,12 +47,18 @@ class MountSources {
                                                         container::VolumeSpec declared);
   ports::Task<core::Result<std::string>> prepare_subpath(container::StatePtr view, Seed from);
   std::string new_token();
+  ports::Task<void> report_while_wanted(container::Run run, container::Mount mount,
+                                        std::string token);
+  ports::Task<core::Result<void>> follow_copy(container::Run run, container::Mount mount,
+                                              std::string token,
+                                              ports::Task<core::Result<void>> copy);
   ports::Task<core::Result<void>> seed(Seed from);
   ports::Task<core::Result<void>> copy_from_image(Seed from, std::string directory);
 
   const ContainerNodePorts& ports_;
   const core::ClusterIdentity cluster_;
   Log log_;
+  std::map<container::Run, std::string> progress_;
 };
 
 }  // namespace drivers

@@ -53,6 +53,14 @@ Reconciler::Reconciler(const ContainerNodePorts& ports, Images& images, NetworkK
       list_wanted_(ports.executor) {
   flusher_.on_flushed = [this] { wake(); };
   flusher_.log_warning = [this](const std::string& line) { log_warning(line); };
+  ports_.mounts.kill_writers = std::bind_front(&Reconciler::kill_writers, this);
+  sources().on_progress = [this] { wake(); };
+  sources().is_wanted = [this](const container::Run& run) {
+    const StatePtr state = view_();
+    const auto row = state->instances.find(run.instance);
+    return fence_.state() == FenceState::open && row != state->instances.end() &&
+           row->second.node == self_ && row->second.epoch == run.epoch;
+  };
   steps_.save_log = [this](container::Run run, std::string id) {
     return exit_logs_.save(std::move(run), std::move(id));
   };
@@ -148,7 +156,8 @@ void Reconciler::plan(const StatePtr& view) {
       .last_stalls = &drives_.last_stalls(),
       .upload_obstacle = upload_obstacle,
       .stop_order = &stop_order_,
-      .attached = &attached_};
+      .attached = &attached_,
+      .progress = std::bind_front(&MountSources::progress, &sources())};
   container::ReconcilePlan plan = plan_reconcile(facts, tries_);
   look_again_ = plan.look_again;
   for (container::Step& step : plan.steps) {

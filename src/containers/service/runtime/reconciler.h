@@ -100,6 +100,8 @@ class Reconciler {
   ports::Task<void> send_renewal(core::Time deadline, bool opens);
   void look_at_guard(const container::State& view);
   ports::Task<void> tend_guard(std::vector<std::string> overdue);
+  std::vector<std::string> endangered_starts(const container::State& view) const;
+  ports::Task<void> kill_writers(std::string drive);
   ports::Task<void> renew_graces();
   void look_at_mounts(const container::State& view);
   void plan(const container::StatePtr& view);

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "containers/model/drives/lossy_mounts.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/reconcile/drive_deadlines.h"
 #include "containers/service/runtime/reconciler.h"
+#include "containers/service/task_group.h"
 
 // The fence, and the guard that holds it when this process does not.
 
@@ -100,11 +102,35 @@ void Reconciler::look_at_guard(const State& view) {
     // These writers keep the node from renewing its deadline, which would end all other containers.
     overdue = steps_.spared_starts(find_undated_writers(view, self_, drives_.history()));
   }
+  for (std::string& start : endangered_starts(view)) overdue.push_back(std::move(start));
   const bool is_quiet = now - guard_asked_ > container::kWatchInterval && steps_.has_living_start();
   if (overdue.empty() && !is_quiet) return;
   is_tending_guard_ = true;
   guard_asked_ = now;
   ports::spawn(ports_.executor, tend_guard(std::move(overdue)));
+}
+
+std::vector<std::string> Reconciler::endangered_starts(const State& view) const {
+  std::set<container::Run> runs;
+  for (const auto& [drive, status] : drives_.statuses()) {
+    const bool must_stop = fence_.state() == FenceState::closed ||
+                           (drives_.is_sure() && !drives_.lasting().contains(drive));
+    if (ports_.mounts.is_lossy(drive) &&
+        may_soon_be_evicted(view, self_, drive, status, must_stop)) {
+      runs.merge(writers_on(view, self_, drive));
+    }
+  }
+  return steps_.spared_starts(runs);
+}
+
+/// A process that hangs on the drive survives, but never runs its own code again.
+Task<void> Reconciler::kill_writers(std::string drive) {
+  if (ports_.guard == nullptr) co_return;
+  TaskGroup<std::string, core::Result<void>> kills(ports_.executor);
+  for (const std::string& start : steps_.spared_starts(writers_on(*view_(), self_, drive))) {
+    kills.start(start, ports_.guard->kill(start));
+  }
+  (void)co_await kills.results();
 }
 
 Task<void> Reconciler::tend_guard(std::vector<std::string> overdue) {

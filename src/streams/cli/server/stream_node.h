@@ -76,7 +76,9 @@ class StreamNode {
   void serve_kafka();
   void on_signal(int number);
 
-  StopGuard guard_;  // First: before all threads, and to the end of what they leave.
+  // First: before all threads, and to the end of what they leave.
+  StopGuard guard_{
+      "Acknowledged writes are in the write-ahead log and will be recovered at the next start"};
   const ServeOptions options_;
   const DescriptorPlan descriptors_;
   boost::asio::io_context logic_{1};

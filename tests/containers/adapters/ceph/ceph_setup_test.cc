@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <gmock/gmock.h>
 
 #include <filesystem>
@@ -5,9 +6,12 @@
 
 #include "base/adapters/process/process.h"
 #include "containers/adapters/ceph/ceph_client.h"
+#include "containers/adapters/ceph/kernel_client.h"
 #include "containers/adapters/ceph/setup/ceph_files.h"
 #include "containers/adapters/ceph/setup/ceph_report.h"
 #include "containers/adapters/ceph/setup/device_facts.h"
+#include "containers/adapters/ceph/setup/labelled_disks.h"
+#include "containers/adapters/ceph/setup/osd_label.h"
 #include "containers/model/storage/ceph_health.h"
 #include "tests/base/support/scratch.h"
 #include "tests/base/support/source_dir.h"
@@ -129,6 +133,66 @@ TEST(DeviceFactsTest, PathsThatCannotHoldAnOsdAreNamed) {
   EXPECT_THAT(inspect_device(scratch.path()).problem, HasSubstr("neither a block device"));
   EXPECT_THAT(why_osd_cannot_open("/home/me/disk"), HasSubstr("is in /home"));
   EXPECT_EQ(why_osd_cannot_open("/var/disk"), "");
+}
+
+TEST(CephReportTest, AnInconsistentGroupIsRepairedOnlyIfChecksumsIdentifyTheBadCopies) {
+  using Need = container::InconsistentGroup::Need;
+  using Verdict = std::pair<Need, std::size_t>;
+  const Sample sample("18");
+  const auto verdict = [&](const std::string& shards, const std::string& state = "") {
+    const std::string statistics =
+        replaced(sample.statistics, R"("pg_stats": [)",
+                 R"("pg_stats": [{"pgid": "2.1", "reported_epoch": 99, "acting": [0, 1, 2],
+           "state": "active+clean+inconsistent)" +
+                     state + "\"},");
+    const auto details = [&](const std::string&) {
+      return shards.empty() ? "" : R"({"inconsistents": [{"shards": [)" + shards + "]}]}";
+    };
+    const auto report = parse_ceph_report(sample.maps, statistics, details).value();
+    return Verdict(report.inconsistent.at(0).need, report.groups.at(0).complete.size());
+  };
+  const std::string bad = R"({"osd": 0, "errors": ["read_error"]})";
+  const std::string good = R"({"osd": 1, "errors": [], "data_digest": "0x1"},
+                              {"osd": 2, "errors": [], "data_digest": "0x1"})";
+  EXPECT_EQ(verdict(bad + "," + good), Verdict(Need::repair, 2));
+  EXPECT_EQ(verdict(bad + "," + good, "+failed_repair"), Verdict(Need::review, 2));
+  EXPECT_EQ(verdict(bad + "," + replaced(good, "0x1", "0x2")), Verdict(Need::review, 0));
+  EXPECT_EQ(verdict(bad), Verdict(Need::review, 0));
+  EXPECT_EQ(verdict(good), Verdict(Need::review, 0));
+  EXPECT_EQ(verdict(""), Verdict(Need::scrub, 0));
+}
+
+TEST(CephConfigTest, ANewAddressReplacesOnlyThatOfTheOwnDaemons) {
+  const container::CephStep step{.name = "a", .fsid = "id", .monitors = {"10.0.0.1"}};
+  EXPECT_EQ(with_own_address(ceph_config_text(step, "10.0.0.1"), "10.0.0.12"),
+            ceph_config_text(step, "10.0.0.12"));
+}
+
+TEST(CephConfigTest, TheDropInOfAnEarlierReleaseKeepsTheOperatorsLines) {
+  EXPECT_EQ(ceph_unit_override("mon", "Before=clouduler-daemon.service docker.service\nNice=1\n"),
+            "Before=stop-clouduler.service docker.service\nNice=1\n");
+  const std::string current = ceph_unit_override("osd", std::nullopt);
+  EXPECT_EQ(ceph_unit_override("osd", current), current);
+}
+
+TEST(KernelClientTest, TheMonitorsAreReadFromDebugfs) {
+  EXPECT_THAT(
+      parse_kernel_monitors("epoch 3\n\tmon0\t(2)10.0.0.1:3300\n\tmon1\t(2)10.0.0.2:3300\n"),
+      ElementsAre("10.0.0.1:3300", "10.0.0.2:3300"));
+}
+
+TEST(DeviceFactsTest, ACopyOfALabelIsDataButIdentifiesNoWorkingOsd) {
+  const tests::Scratch scratch;
+  const std::string path = scratch.path("disk");
+  const std::string uuid(36, 'f');
+  ASSERT_EQ(write_all_at(File::open(path, O_WRONLY | O_CREAT).fd(),
+                         "bluestore block device\n" + uuid, kOsdLabelOffsets[1]),
+            0);
+  EXPECT_THAT(inspect_device(path).signatures, ElementsAre("ceph_bluestore"));
+  EXPECT_EQ(inspect_device(path).osd_uuid, "");
+  EXPECT_THAT(wipe_labelled_disk(path, std::string(36, 'e')).error().context,
+              HasSubstr("label has changed"));
+  EXPECT_EQ(find_labelled_disk(path).uuid, uuid);
 }
 
 }  // namespace

@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/log/entry.h"
 #include "containers/model/quorum/timing.h"
+#include "tests/base/support/golden.h"
 #include "tests/containers/support/container_world.h"
 
 namespace container {
@@ -59,6 +61,24 @@ TEST(HandoverTest, ASilentNodesWriterIsGivenUpOnceItCannotBeRunningAnyMore) {
                                                                    .waited_ms = 47'798,
                                                                    .at_ms = 7}));
   silence.world.apply(plan.commands.front());
+}
+
+TEST(HandoverTest, TheWaitIncludesTheTimeoutOfTheNodesWatchdog) {
+  const Silence silence;
+  State state = silence.world.state();
+  state.nodes.at(NodeId{2}).facts.watchdog_ms = 60'000;
+  const core::Time reset = kHeard + kAfterlife + seconds(60);
+  EXPECT_TRUE(plan_handover(state, heard(kHeard), reset, 7).commands.empty());
+  EXPECT_EQ(plan_handover(state, heard(kHeard), reset + seconds(1), 7).commands.size(), 1u);
+}
+
+TEST(HandoverTest, TheWatchdogTimeoutKeepsItsEncoding) {
+  DescribeNode describe;
+  describe.facts.watchdog_ms = 10'000;
+  const std::string written = cmdlog::encode_entry(cmdlog::Service::container, Command(describe));
+  const std::string kept = tests::golden("containers/container_watchdog_11.bin", written);
+  EXPECT_EQ(kept, written);
+  EXPECT_TRUE(cmdlog::decode_entry<Command>(cmdlog::Service::container, kept) == Command(describe));
 }
 
 // Q26, C05

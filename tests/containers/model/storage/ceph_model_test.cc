@@ -5,6 +5,7 @@
 #include "containers/model/state/format.h"
 #include "containers/model/storage/ceph_changes.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/ceph_settings.h"
 #include "containers/model/storage/ceph_steps.h"
 #include "containers/model/storage/host_checks.h"
 #include "tests/base/support/golden.h"
@@ -96,7 +97,7 @@ TEST(CephHealthTest, AFailedDiskIsReportedEvenAfterItsDataWasRebuilt) {
   Cluster cluster(4);
   cluster.report.osds[3].is_up = false;
   EXPECT_EQ(cluster.health().condition, CephCondition::healthy);
-  EXPECT_THAT(cluster.health().warnings, ElementsAre(HasSubstr("/sdb of node d is down")));
+  EXPECT_THAT(cluster.health().warnings, ElementsAre(HasSubstr("osd.3 of node d is down")));
 }
 
 TEST(CephHealthTest, NothingIsSafeWithoutStatistics) {
@@ -166,7 +167,7 @@ TEST(CephChangesTest, AConfirmedRemovalWaitsIfAnotherDiskFails) {
   state.ceph.members.at("c").phase = CephPhase::removing;
   state.ceph.members.at("c").disks.at(0).phase = CephPhase::removing;
   EXPECT_THAT(pending_ceph_work(state, &cluster.report),
-              ElementsAre("waiting to remove /sdb of node c"));
+              ElementsAre("waiting to remove osd.2 of node c"));
   cluster.report.osds[1].is_up = false;
   EXPECT_THAT(pending_ceph_work(state, &cluster.report),
               ElementsAre(HasSubstr("fewer than two current copies")));
@@ -184,6 +185,55 @@ TEST(CephChangesTest, InitNeedsThreeNodesWithOneVersionOfCeph) {
   surveys["c"].ceph_major = 18;
   EXPECT_THAT(plan_storage_init({}, disks, surveys, random).error().context,
               HasSubstr("Ceph 16 and 18"));
+}
+
+TEST(CephChangesTest, ANewHostNeedsTheVersionOfTheExistingOnes) {
+  core::Random random(1);
+  HostSurveys surveys{{"a", fit_host()}, {"d", fit_host()}};
+  EXPECT_TRUE(plan_storage_add(Cluster().row, {{"d", "/sdb"}}, surveys, random));
+  surveys["d"].ceph_major = 18;
+  EXPECT_THAT(plan_storage_add(Cluster().row, {{"d", "/sdb"}}, surveys, random).error().context,
+              HasSubstr("a has 16, d has 18"));
+}
+
+TEST(CephHealthTest, EveryErrorIsReportedAndOnlyHarmlessOnesLeaveTheStorageHealthy) {
+  for (const auto& [check, condition] : std::vector<std::pair<CephCheck, CephCondition>>{
+           {{"MGR_MODULE_ERROR", true}, CephCondition::healthy},
+           {{"MON_DISK_CRIT", true}, CephCondition::degraded},
+           {{"FROM_A_LATER_RELEASE", true}, CephCondition::degraded},
+           {{"MDS_DAMAGE", true}, CephCondition::unavailable},
+           {{"MDS_READ_ONLY", false}, CephCondition::unavailable}}) {
+    Cluster cluster;
+    cluster.report.checks = {{"RECENT_CRASH", false}, check};
+    EXPECT_EQ(cluster.health().condition, condition) << check.code;
+    EXPECT_THAT(cluster.health().errors, ElementsAre(check.code));
+    EXPECT_THAT(cluster.health().warnings.back(), HasSubstr(check.code));
+  }
+}
+
+TEST(CephSettingsTest, OnlyOptionsThatTheOperatorHasNotTouchedAreChanged) {
+  const Texts wanted = ceph_settings(8 * kGiB);
+  Texts current = wanted;
+  current["mds_reconnect_timeout"] = "5.000000";
+  current["osd_memory_target"] = "4294967296";
+  current["rgw_gc_obj_min_wait"] = "3600";
+  current.erase("mon_lease");
+  current.erase("mds_snap_max_uid");
+  EXPECT_EQ(settings_to_change(wanted, std::nullopt, current),
+            (Texts{{"mds_reconnect_timeout", "45"}, {"mds_snap_max_uid", "0"}}));
+  EXPECT_THAT(settings_to_change(wanted, wanted, current), IsEmpty());
+  EXPECT_EQ(settings_to_change(ceph_settings(4 * kGiB), wanted, wanted),
+            (Texts{{"osd_memory_target", "1073741824"}}));
+}
+
+TEST(CephHostChecksTest, ANewKeyTypeNeedsANewKernelOrFuse) {
+  HostSurvey survey = fit_host();
+  survey.inventory = HostInventory{.has_aes256k = true, .kernel_major = 6};
+  EXPECT_THAT(check_ceph_host(survey, "", 1).warnings, ElementsAre(HasSubstr("ceph-fuse")));
+  survey.inventory->has_fuse_client = false;
+  EXPECT_THAT(check_ceph_host(survey, "", 1).problems, ElementsAre(HasSubstr("Linux 7.0")));
+  survey.inventory->kernel_major = 7;
+  EXPECT_THAT(check_ceph_host(survey, "", 1).problems, IsEmpty());
 }
 
 TEST(CephHostChecksTest, EachUnfitPropertyOfAHostIsNamed) {

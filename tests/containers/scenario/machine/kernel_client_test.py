@@ -2,7 +2,7 @@
 import os
 
 import pytest
-from mds_loss import kernel_client_lab, lose_mds_host
+from mds_loss import failures, kernel_client_lab, lose_mds_host_of_light_guest
 
 LOSSES = int(os.environ.get("CLOUDULER_MDS_LOSSES", "2"))
 pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(900 + 600 * LOSSES)]
@@ -11,7 +11,4 @@ pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(900 + 600 
 def test_losing_the_mds_host_evicts_no_mount_of_another_host(tmp_path):
     with kernel_client_lab(tmp_path) as (lab, guest):
         for _ in range(LOSSES):
-            outcomes = lose_mds_host(lab, guest)
-            for writer, outcome in outcomes.items():
-                print(f"{writer}: {outcome.failure or f'stalled for {outcome.stall:.0f} s'}", flush=True)
-            assert {writer: outcome.failure for writer, outcome in outcomes.items() if outcome.failure} == {}
+            assert not failures(lose_mds_host_of_light_guest(lab, guest))

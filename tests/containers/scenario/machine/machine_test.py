@@ -1,14 +1,13 @@
-"""A node with its own kernel, systemd and disks. CLOUDULER_SHUTDOWN_SEC sets the time after which a shutdown counts as hung."""
-import os
+"""A node with its own kernel, systemd and disks."""
 import time
 
 import pytest
 from drive_cluster import shell_service
 from machine_lab import DRIVE, STACK, machine_lab
+from mds_loss import deploy_writers, failures, lose_mds_host_of_node
 
 pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(1800)]
 
-SHUTDOWN_SEC = int(os.environ.get("CLOUDULER_SHUTDOWN_SEC", "300"))
 IDLE = "sleep 1d & wait"
 CONFIG = "/etc/clouduler/clouduler.yaml"
 
@@ -59,14 +58,6 @@ class Writer:
         return self.lab.wait("the writer to run", lambda: self.lab.exec("writer", "cat /data/file"))
 
 
-def shut_down(guest, command):
-    start = guest.console.stat().st_size
-    guest.sh(f"systemctl {command} >/dev/console 2>&1 &")
-    print(f"{command} took {guest.wait_off(SHUTDOWN_SEC):.0f} s", flush=True)
-    log = guest.console.read_bytes()[start:]
-    assert {"reboot": b"reboot: Restarting system", "poweroff": b"reboot: Power down"}[command] in log, f"see {guest.console}"
-
-
 def test_the_kernels_cephfs_and_wireguard_carry_traffic(lab):
     services = {"server": shell_service(f"httpd -h /bin; {IDLE}", on="a"),
                 "client": shell_service(IDLE, "drive:ceph/download:/data", on="guest")}
@@ -88,6 +79,11 @@ def test_cgroup_limits_throttle_and_kill(lab):
     lab.guest.sh("dmesg --clear; echo >/proc/$(pgrep --full '^sh .*mkfifo')/root/dev/grow")
     lab.wait("the OOM kill", lambda: lab.guest.sh("dmesg | grep 'Memory cgroup out of memory: Killed process .*(dd)'"))
     lab.wait("the restart", lambda: lab.exec("limited", "grep -a mkfifo /proc/1/cmdline"))
+
+
+def test_the_loss_of_the_mds_and_the_monitor_restarts_no_writer(lab):
+    deploy_writers(lab.storage, [*lab.storage.hosts.values(), lab.guest])
+    assert not failures(lose_mds_host_of_node(lab.storage, lab.guest))
 
 
 def test_a_fenced_machine_sends_no_late_write(lab):
@@ -116,7 +112,7 @@ def test_the_watchdog_resets_a_machine_whose_guard_is_stopped(lab):
     lab.exec("writer", "true")
     # The daemon would replace a stopped guard.
     guest.sh(f"kill -STOP $(systemctl show --value --property=MainPID clouduler-daemon) $(pgrep {guard})")
-    print(f"the reset came after {guest.wait_off(SHUTDOWN_SEC):.0f} s", flush=True)
+    print(f"the reset came after {guest.wait_off():.0f} s", flush=True)
     assert b"softdog: Initiating system reboot" in guest.console.read_bytes()
     assert writer.read_after_recovery().startswith("synced\n")
 
@@ -124,7 +120,7 @@ def test_the_watchdog_resets_a_machine_whose_guard_is_stopped(lab):
 def test_a_reboot_flushes_the_writer_and_starts_it_again(lab):
     writer = Writer(lab)
     writer.write_unsynced()
-    shut_down(lab.guest, "reboot")
+    lab.guest.shut_down("reboot")
     writer.assert_flushed()
     assert writer.read_after_recovery() == "synced\nunsynced\n"
 
@@ -133,7 +129,7 @@ def test_a_poweroff_without_the_daemon_flushes_the_writer(lab):
     writer = Writer(lab)
     writer.write_unsynced()
     lab.guest.sh("systemctl stop clouduler-daemon; pgrep --full '^sleep 1d'")
-    shut_down(lab.guest, "poweroff")
+    lab.guest.shut_down("poweroff")
     writer.assert_flushed()
 
 
@@ -142,7 +138,7 @@ def test_the_last_machine_turns_off(lab):
     writer.write_unsynced()
     for host in lab.storage.hosts.values():
         host.power_off()
-    shut_down(lab.guest, "poweroff")
+    lab.guest.shut_down("poweroff")
     assert writer.read_after_recovery().startswith("synced\n")
 
 
@@ -166,7 +162,7 @@ def test_swapped_disks_are_not_confused(lab):
     admin.sh(f"clouduler storage add guest={old} --yes", timeout=900)
     guest.sh(f"mkdir -p files; echo intact >files/note; mke2fs -q -t ext4 -d files {new}")
     guest.disks.reverse()
-    shut_down(guest, "reboot")
+    guest.shut_down("reboot")
     lab.recover()
     assert (device("one"), device("two")) == (new, old)
 

@@ -1,20 +1,17 @@
 """Mistakes, interruptions and the procedures of docs/how-to/containers-own-storage.md, on real Ceph."""
 import json
-import re
-import textwrap
 import time
 
 import pytest
 from drive_cluster import shell_service
+from storage_guide import DELETE_ALL, DROP_MONITORS
 from storage_lab import SYSTEMS, storage_lab
 
-from conftest import ROOT, wait_for
+from conftest import wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(3600)]
 DISKS = "a=/dev/sdb b=/dev/sdb c=/srv/disk"
 FILE = "/mnt/clouduler/ceph/kept"
-GUIDE = (ROOT / "docs/how-to/containers-own-storage.md").read_text()
-DROP_MONITORS, DELETE_ALL = map(textwrap.dedent, re.findall(r"```sh\n(.*?)```", GUIDE, re.S))
 
 
 def osd_uuids(host):
@@ -99,10 +96,7 @@ def check_restart_and_shutdown(lab):
     a.sh("clouduler storage restart --yes", timeout=900)
     lab.wait_settled()
     assert len(after := set(c.sh(daemons).split())) == 4 and not before & after
-    c.sh("systemctl start --job-mode=replace-irreversibly poweroff.target")
-    lab.wait("Ceph to stop", lambda: c.sh("pgrep ^ceph || echo none") == "none\n")
-    assert "drive ceph is unmounted" in c.sh("tail -n 1 /var/log/clouduler.log")
-    c.power_off()
+    assert "drive ceph is unmounted" in c.shut_down()
     c.power_on()
     lab.wait_settled()
 
@@ -115,6 +109,7 @@ def check_a_new_machine_replaces_a_working_one(lab):
     assert [host["node"] for host in lab.wait_storage("healthy")["hosts"]] == ["a", "b", "d"]
     lab.wait("c to stop Ceph", lambda: c.sh("pgrep -x 'ceph-(mon|mgr|osd|mds)' || echo none") == "none\n")
     assert c.sh(f"cat {FILE}") == "kept\n"
+    a.sh("clouduler storage wipe c=/srv/disk --yes; clouduler storage add c=/srv/disk --dry-run")
     uuids = osd_uuids(a)
     a.sh("clouduler storage forget --yes; clouduler storage init a=/dev/sdb b=/dev/sdb d=/dev/sdb --yes", timeout=600)
     assert osd_uuids(a) == uuids
@@ -139,9 +134,13 @@ def test_a_trial_can_be_deleted_and_the_last_copy_rebuilds_the_storage(system, t
         a, b, c = lab.hosts.values()
         init = "clouduler storage init a=/dev/sdb b=/dev/sdb c=/dev/sdb --yes --timeout 3m"
         a.sh(f"{init}; clouduler storage forget --yes; clouduler settings set volumes.default_drive=", timeout=600)
+        fsid = a.ceph("fsid")["fsid"]
+        assert "is in use by" in a.refusal(f"storage wipe a=/dev/sdb --destroy-all-data {fsid} --yes")
         for host in a, b, c:
             host.sh(DELETE_ALL)
         lab.wait("the drive to be gone", lambda: not any(node["drives"] for node in a.json("node ls")["nodes"]))
+        assert "--destroy-all-data" in a.refusal("storage wipe a=/dev/sdb --yes")
+        a.sh(f"for node in a b c; do clouduler storage wipe $node=/dev/sdb --destroy-all-data {fsid} --yes; done")
         a.sh(f"{init}; echo kept >{FILE}; sync {FILE}", timeout=600)
 
         b.power_off()

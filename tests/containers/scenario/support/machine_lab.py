@@ -21,14 +21,18 @@ class MachineLab:
         run("strip", "--strip-debug", "-o", stripped, binary)
         self.guest.sh(f"cat >clouduler; install clouduler /usr/bin/; {USE_PACKAGED_LIBRARIES}; sync -f /", input=stripped.read_bytes())
 
+    def copy_image_to_guest(self, image):
+        file = self.guest.dir / "image.tar"
+        self.admin.host.docker("save", "--output", file, image)
+        self.guest.sh("docker load", timeout=900, input=file.read_bytes())
+
     def join_guest(self):
-        guest, image = self.guest, self.guest.dir / "image.tar"
+        guest = self.guest
         guest.power_on()
         guest.sh("cat >clouduler.deb; dpkg --install clouduler.deb", input=package_file().read_bytes())
         if TRIAL_BINARY:
             self.use_binary(TRIAL_BINARY)
-        self.admin.host.docker("save", "--output", image, IMAGE)
-        guest.sh("docker load", input=image.read_bytes())
+        self.copy_image_to_guest(IMAGE)
         guest.sh(f"""clouduler join --name {guest.name} --address {guest.address} --token-file -
             systemctl enable --now clouduler-daemon; sync""", input=self.admin.sh("clouduler node token --role learner").encode())
 
@@ -47,13 +51,13 @@ class MachineLab:
         return self.admin.sh(f'clouduler instance exec {STACK}.{service}.1 -- sh -ec "$SCRIPT"', SCRIPT=script)
 
     def reset(self):
-        """Undoes the faults and the stack of an earlier test, also of one that failed."""
+        """Undoes the faults and the stacks of an earlier test, also of one that failed."""
         if self.guest.is_on:
             self.guest.heal()
             self.guest.sh("systemctl start clouduler-daemon")
         self.recover()
-        if self.admin.json("stack ls")["stacks"]:
-            self.admin.sh(f"clouduler stack rm {STACK} --wait")
+        for stack in self.admin.json("stack ls")["stacks"]:
+            self.admin.sh(f"clouduler stack rm {stack['name']} --wait")
 
 
 @contextlib.contextmanager

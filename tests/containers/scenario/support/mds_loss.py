@@ -5,6 +5,7 @@ import datetime
 import itertools
 import json
 import re
+import sys
 import time
 
 from ceph_lab import PINNED_SCRIPT
@@ -14,6 +15,7 @@ from storage_lab import INIT_STORAGE, storage_lab
 
 # The options of ceph_mount.cc.
 MOUNT_OPTIONS = "name=clouduler,conf=/etc/ceph/ceph.conf,noshare,recover_session=no,ms_mode=secure"
+MONITOR_SESSION = re.compile(r"([\d.]+):3300 session established")
 # Under emulation, a shell loop would spend the guest's processor on starting programs.
 KERNEL_SCRIPT = """
 import os, sys, time
@@ -34,7 +36,7 @@ class KernelWriter:
         self.guest, self.id = guest, time.monotonic_ns()
         self.path = f"/mnt/{self.id}"
         log = guest.sh(f"mkdir {self.path}; mount.ceph :/ {self.path} -n -o {MOUNT_OPTIONS}; dmesg --read-clear")
-        self.monitor = re.findall(r"([\d.]+):3300 session established", log)[-1]
+        self.monitor = MONITOR_SESSION.findall(log)[-1]
         self.client = re.findall(r"client(\d+) fsid", log)[-1]
         self.pid = guest.sh(f"""mkdir {self.path}/{self.id}
             python3 -Sc '{KERNEL_SCRIPT}' {self.path}/{self.id}/file >{self.id}.log 2>{self.id}.errors & echo $!""").strip()
@@ -50,26 +52,27 @@ class KernelWriter:
         self.guest.sh(f"kill {self.pid} || true; umount --no-canonicalize --lazy {self.path}")
 
 
-class FuseWriter:
-    """The writer container of a host, on the host's ceph-fuse mount."""
+class ContainerWriter:
+    """The container that deploy_writers() has started on a node, on the mount that its daemon has made."""
 
-    def __init__(self, host):
-        self.host = host
-        self.container, self.client = self._container(), self._client()
-        assert self.container and self.client
+    def __init__(self, machine):
+        self.machine = machine
+        self.container, self.mount = self._container(), self._mount()
+        assert self.container and self.mount
 
     def _container(self):
-        return self.host.host.docker("ps", "--quiet", f"--filter=name=pinned-{self.host.name}")
+        return self.machine.sh(f"docker ps --quiet --filter=name=pinned-{self.machine.name}").strip()
 
-    def _client(self):
-        return self.host.sh("pgrep --exact ceph-fuse || true")
+    def _mount(self):
+        """The daemon's record of the mount has the address of its client."""
+        return self.machine.sh("cat /run/clouduler/*/drives/ceph.ceph 2>/dev/null | base64 || true")
 
     def write_times(self):
-        lines = self.host.host.docker("logs", "--timestamps", self.container).splitlines()
+        lines = self.machine.sh(f"docker logs --timestamps {self.container}").splitlines()
         return [datetime.datetime.fromisoformat(line.split()[0]).timestamp() for line in lines]
 
     def failure(self):
-        if self._client() != self.client:
+        if self._mount() != self.mount:
             return "the mount was replaced"
         return "the container was replaced" if self._container() != self.container else ""
 
@@ -105,21 +108,53 @@ def await_outcome(lab, writer, first):
     return Outcome(max(later - earlier for earlier, later in itertools.pairwise(writer.write_times()[first - 1:])), "")
 
 
-def lose_mds_host(lab, guest):
-    """Cuts the host's power, and turns it on again after the failover. Returns the Outcome of each other writer, by its description."""
-    lab.wait_settled()
-    kernel = writer_per_monitor(lab, guest)
+def deploy_writers(lab, machines):
+    services = {one.name: shell_service(PINNED_SCRIPT, f"drive:ceph/pinned-{one.name}:/data", on=one.name) for one in machines}
+    lab.first.sh('echo "$FILE" | clouduler stack deploy -c - pinned', FILE=json.dumps({"services": services}))
+
+
+def lose_mds_host(lab, kernel_writers):
+    """Cuts the power of the active MDS's host, and waits after the failover until that host is back.
+
+    Returns the Outcome of each kernel writer and of the other hosts' writers, by its description."""
     lost = lab.wait("an active MDS", lambda: active_mds(lab))
-    writers = {f"kernel, {'lost monitor' if host is lost else f'monitor {host.name}'}": writer for host, writer in kernel.items()}
-    writers |= {f"ceph-fuse, host {host.name}": FuseWriter(host) for host in lab.others(lost)}
+    writers = kernel_writers | {f"ceph-fuse on host {host.name}": ContainerWriter(host) for host in lab.others(lost)}
     counts = {name: len(lab.wait("the first write", writer.write_times)) for name, writer in writers.items()}
     lost.power_off()
     lab.wait("another active MDS", lambda: active_mds(lab) not in (None, lost))
     outcomes = {name: await_outcome(lab, writer, counts[name]) for name, writer in writers.items()}
-    for writer in kernel.values():
-        writer.close()
     lost.power_on()
+    lab.wait_settled()
+    for name, writer in writers.items():
+        outcomes[name].failure = outcomes[name].failure or writer.failure()
+        print(f"{name}: {outcomes[name].failure or f'stalled for {outcomes[name].stall:.0f} s'}", file=sys.stderr, flush=True)
     return outcomes
+
+
+def lose_mds_host_of_light_guest(lab, guest):
+    """The guest has no daemon, so only Ceph's timeouts protect its mounts. One of them uses the lost host's monitor."""
+    lost = lab.wait("an active MDS", lambda: active_mds(lab))
+    writers = writer_per_monitor(lab, guest)
+    outcomes = lose_mds_host(lab, {f"kernel with {'the lost monitor' if host is lost else f'monitor {host.name}'}": writer
+                                   for host, writer in writers.items()})
+    for writer in writers.values():
+        writer.close()
+    return outcomes
+
+
+def lose_mds_host_of_node(lab, guest):
+    """The worst case for the guest's node: the MDS first moves to the host whose monitor the kernel uses."""
+    monitor = MONITOR_SESSION.findall(guest.sh("journalctl --dmesg --output=cat --grep=established"))[-1]
+    while (host := lab.wait("an active MDS", lambda: active_mds(lab))).address != monitor:
+        host.sh(f"ceph mds fail {host.name}")
+        lab.wait_settled()
+    writer = ContainerWriter(guest)
+    await_outcome(lab, writer, 1)
+    return lose_mds_host(lab, {"kernel with the lost monitor": writer})
+
+
+def failures(outcomes):
+    return {name: outcome.failure for name, outcome in outcomes.items() if outcome.failure}
 
 
 @contextlib.contextmanager
@@ -128,8 +163,7 @@ def kernel_client_lab(folder):
     with storage_lab("debian-13", folder) as lab, contextlib.closing(Guest(lab.network, folder, light=True)) as guest:
         guest.power_on()
         lab.follow(INIT_STORAGE)
-        services = {name: shell_service(PINNED_SCRIPT, f"drive:ceph/pinned-{name}:/data", on=name) for name in lab.hosts}
-        lab.first.sh('echo "$FILE" >pinned.yaml; clouduler stack deploy -c pinned.yaml pinned', FILE=json.dumps({"services": services}))
+        deploy_writers(lab, lab.hosts.values())
         for file in "/etc/ceph/ceph.conf", "/etc/ceph/ceph.client.clouduler.keyring":
             guest.sh(f"cat >{file}", input=lab.first.sh(f"cat {file}").encode())
         yield lab, guest

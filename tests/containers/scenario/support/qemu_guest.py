@@ -6,6 +6,7 @@ import re
 import shlex
 import socket
 import subprocess
+import sys
 import time
 
 from conftest import wait_for
@@ -15,6 +16,7 @@ from storage_lab import DISK_BYTES, TIMEOUT_SEC
 
 MACHINE = ROOTS / "debian-13-machine"
 SHELL_PORT = 2323
+HUNG_SHUTDOWN_SEC = 300
 # The emulated chipset's watchdog would take the name /dev/watchdog, but it does not reset the guest.
 KERNEL_FLAGS = ("root=/dev/vda rw net.ifnames=0 modprobe.blacklist=iTCO_wdt "
                 "console=ttyS0 systemd.journald.forward_to_console=1 systemd.show_status=0")
@@ -79,14 +81,24 @@ class Guest:
             self.process.kill()
             self.process.wait()
 
-    def wait_off(self, timeout):
+    def wait_off(self):
         """Returns the seconds until the guest turns off or resets. A guest that hangs loses power, and fails the test."""
         start = time.monotonic()
         try:
-            wait_for(f"the guest to turn off; see {self.console}", lambda: not self.is_on, timeout)
+            wait_for(f"the guest to turn off; see {self.console}", lambda: not self.is_on, HUNG_SHUTDOWN_SEC)
         finally:
             self.power_off()
         return time.monotonic() - start
+
+    def shut_down(self, command):
+        """Runs `systemctl poweroff` or `reboot`, and returns the seconds until the kernel has done that. The guest stays off."""
+        start = self.console.stat().st_size
+        self.sh(f"systemctl {command} >/dev/console 2>&1 &")
+        seconds = self.wait_off()
+        print(f"{command} took {seconds:.0f} s", file=sys.stderr, flush=True)
+        last_line = {"reboot": b"reboot: Restarting system", "poweroff": b"reboot: Power down"}[command]
+        assert last_line in self.console.read_bytes()[start:], f"see {self.console}"
+        return seconds
 
     def cut_from(self, hosts):
         """Drops all packets between the guest and those hosts. The shell stays reachable."""

@@ -35,6 +35,7 @@ install -d -o ceph -g ceph -m 770 /run/ceph
 mkdir -p /run/systemd/system/clouduler-daemon.service.d && cd /run/systemd/system
 echo '[Unit]' >multi-user.target
 printf '[Service]\\nStandardOutput=append:/var/log/clouduler.log\\n' >clouduler-daemon.service.d/log.conf
+cp -r clouduler-daemon.service.d stop-clouduler.service.d
 systemctl daemon-reload
 """
 
@@ -87,6 +88,16 @@ class StorageHost(FreshSystem):
     def power_off(self):
         self.host.power_off()
 
+    def shut_down(self):
+        """Stops all units as a shutdown does, and then cuts the power. Returns what Clouduler has logged meanwhile."""
+        size, start = int(self.sh("stat -c %s /var/log/clouduler.log")), time.monotonic()
+        self.sh("""systemctl start --job-mode=replace-irreversibly poweroff.target
+            while pgrep ^ceph- || [ -n "$(systemctl list-jobs --no-legend)" ]; do sleep 0.1; done""")
+        print(f"the shutdown of {self.name} took {time.monotonic() - start:.1f} s", flush=True)
+        log = self.sh(f"tail -c +{size + 1} /var/log/clouduler.log")
+        self.power_off()
+        return log
+
     def power_on(self):
         self.host.start()
         self._boot()
@@ -122,13 +133,13 @@ class StorageLab:
             self.hosts[name] = StorageHost(self, name)
             self.hosts[name].plug_disk("/dev/sdb")
         added = [self.hosts[name] for name in names]
-        in_parallel(self._install, added)
+        in_parallel(self.install, added)
         import_postgres([one.host for one in added], self.folder, "ENV PGDATA=/var/lib/postgresql/data POSTGRES_HOST_AUTH_METHOD=trust")
         for one in added:
             one.host.docker("tag", POSTGRES_IMAGE, "postgres:17")
         return added
 
-    def _install(self, host):
+    def install(self, host):
         shutil.copy(package_file(), host.host.dir)
         host.sh(f"cp {host.host.dir}/*.deb .\n{INSTALL.commands}")
         if TRIAL_BINARY:
@@ -208,8 +219,8 @@ class StorageLab:
 
 
 @contextlib.contextmanager
-def storage_lab(system, folder, nas=None):
-    """Yields a StorageLab that has followed the tutorial up to the step before `storage init`."""
+def storage_lab(system, folder, nas=None, binary=None):
+    """Yields a StorageLab that has followed the tutorial up to the step before `storage init`, with `binary` if that is given."""
     root = ROOTS / f"{system}-ceph"
     assert root.is_dir(), "./dev test long storage makes the roots"
     nas = nas or folder / "nas"
@@ -218,7 +229,9 @@ def storage_lab(system, folder, nas=None):
     with contextlib.closing(Network()) as network, mirror_proxy(network, root) as proxy:
         lab = StorageLab(network, root, proxy, folder, nas)
         try:
-            lab.add_hosts("abc")
+            for host in lab.add_hosts("abc"):
+                if binary:
+                    lab.use_binary(host, binary)
             lab.create_cluster()
             yield lab
         finally:

@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 
 #include "containers/model/apply/check_state.h"
+#include "containers/model/drives/lossy_mounts.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/state/features.h"
 #include "tests/containers/sim/container_node_world.h"
@@ -361,6 +362,47 @@ TEST_F(DriveHandoverTest, BeforeTheUpgradeIsFinalizedAnUnflushedWriterWaits) {
   EXPECT_TRUE(view()->nodes.at(NodeId{2}).mounts.empty());
   propose(container::SetFormatLevel{.level = container::feature::kStorageFencing.level});
   EXPECT_TRUE(fails_over());
+}
+
+class LossyMountTest : public DriveHandoverTest {
+ protected:
+  void SetUp() override {
+    start(FenceKind::client);
+    container::ServiceSpec service = writer_spec();
+    service.stop_grace_ms = 60'000;
+    deploy("shop", service);
+    host(2).drives().has_lossy_mounts = true;
+  }
+
+  bool is_killed() {
+    const auto runs = world_.run(NodeId{2}, host(2).daemon()->node_ports().guard->list());
+    return std::ranges::any_of(runs.value(), &ports::FenceGuard::Watched::is_killed);
+  }
+  core::Time lifetime() { return lossy_writers_lifetime(view()->nodes.at(NodeId{2})); }
+};
+
+TEST_F(LossyMountTest, AWriterThatHasLostTheDriveGetsNoGracePeriod) {
+  hang(2);
+  world_.run_for(lifetime());
+  EXPECT_TRUE(is_killed());
+}
+
+TEST_F(LossyMountTest, AWriterOfAnotherMountKeepsItsGracePeriod) {
+  host(2).drives().has_lossy_mounts = false;
+  hang(2);
+  world_.run_for(lifetime());
+  EXPECT_FALSE(is_killed());
+}
+
+TEST_F(LossyMountTest, AStallOnAllNodesKillsTheWriterOnlyIfTheQuorumIsLostToo) {
+  hang_everywhere();
+  world_.run_for(seconds(60));
+  EXPECT_FALSE(is_killed());
+  const core::Time limit = lifetime();
+  for (const std::uint32_t other : {1U, 3U}) host(other).kill_daemon();
+  world_.run_for(limit);
+  EXPECT_TRUE(is_killed());
+  for (const std::uint32_t other : {1U, 3U}) host(other).start_daemon();
 }
 
 }  // namespace sim::drive_handover_test

@@ -1,5 +1,8 @@
 #include <gmock/gmock.h>
 
+#include "containers/model/drives/lossy_mounts.h"
+#include "containers/model/drives/mounts.h"
+#include "containers/model/storage/disk_names.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/modules/storage/storage_module.h"
 #include "sim/containers/modules/sim_ceph.h"
@@ -51,7 +54,8 @@ class OwnStorageTest : public ContainerNodeWorld {
   void start_module(std::uint32_t number) {
     auto ceph = std::make_unique<SimCephHost>(host(number).timers(), ceph_, name(number));
     modules_[number] = std::make_unique<drivers::StorageModule>(
-        host(number).daemon()->module_context(), std::move(ceph));
+        host(number).daemon()->module_context(), std::move(ceph),
+        [this] { return !ceph_.awaited_client.empty(); });
     world_.spawn(core::NodeId{number}, modules_[number]->run());
   }
 
@@ -99,6 +103,11 @@ class OwnStorageTest : public ContainerNodeWorld {
           return pending_ceph_work(*view(), nullptr).empty();
         },
         seconds(300));
+  }
+
+  std::string osd_of(const std::string& node, std::size_t disk = 0) {
+    const container::CephReport report = ceph_.report().value();
+    return disk_name(&report, view()->ceph.members.at(node).disks.at(disk));
   }
 
   void init() {
@@ -266,7 +275,10 @@ TEST_F(OwnStorageTest, AnExchangedDiskCanHaveTheNameOfTheDeadOne) {
   ASSERT_NO_FATAL_FAILURE(init());
   ceph_.exchange_disk("n2", "/dev/sdb");
   const std::string disk = R"({"node": "n2", "device": "/dev/sdb"})";
-  EXPECT_THAT(change("add", R"({"disks": [)" + disk + "]}"), HasSubstr("storage replace"));
+  EXPECT_THAT(change("add", R"({"dry_run": true, "disks": [)" + disk + "]}"), HasSubstr("format"));
+  EXPECT_THAT(status(), HasSubstr(R"("device":"")"));
+  EXPECT_THAT(change("remove", R"({"node": "n2", "disk": "/dev/sdb"})"),
+              HasSubstr("name it " + osd_of("n2")));
   ASSERT_THAT(change("replace", disk), StartsWith("200"));
   ASSERT_TRUE(settle());
   EXPECT_THAT(change("replace", disk), HasSubstr(R"("plan":[])"));
@@ -293,6 +305,136 @@ TEST_F(OwnStorageTest, ABucketWaitsForTheGatewaysOfAllNodes) {
   EXPECT_THAT(change("buckets", body), StartsWith("503"));
   world_.run_for(seconds(10));
   EXPECT_THAT(change("buckets", body), HasSubstr("secret-streams"));
+}
+
+TEST_F(OwnStorageTest, SwappedDisksAreLinkedAgainAndTheirOldNamesAreRefused) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  ASSERT_THAT(change("add", R"({"disks": [{"node": "n2", "device": "/dev/sdc"}]})"),
+              StartsWith("200"));
+  ASSERT_TRUE(settle());
+  ceph_.swap_names("n2", "/dev/sdb", "/dev/sdc");
+  world_.run_for(seconds(90));
+  const auto shown = nlohmann::json::parse(status().substr(4));
+  EXPECT_EQ(shown["state"], "healthy");
+  EXPECT_EQ(shown["hosts"][1]["disks"][0]["device"], "/dev/sdc");
+  const std::string both = "is now " + osd_of("n2", 1) + ", but it was " + osd_of("n2");
+  EXPECT_THAT(change("remove", R"({"node": "n2", "disk": "/dev/sdb"})"), HasSubstr(both));
+  EXPECT_THAT(change("wipe", R"({"node": "n2", "device": "/dev/sdb"})"), HasSubstr(both));
+  EXPECT_THAT(change("remove", R"({"node": "n2", "disk": ")" + osd_of("n2") + "\"}"),
+              HasSubstr("(/dev/sdc) of node n2"));
+}
+
+TEST_F(OwnStorageTest, ABlankDiskWithTheOldNameOfAWorkingDiskReplacesIt) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  ceph_.swap_names("n2", "/dev/sdb", "/dev/sdc");
+  world_.run_for(seconds(90));
+  ASSERT_THAT(change("replace", R"({"node": "n2", "device": "/dev/sdb"})"), StartsWith("200"));
+  ASSERT_TRUE(settle());
+  EXPECT_THAT(status(), HasSubstr(R"("state":"healthy")"));
+}
+
+TEST_F(OwnStorageTest, ADiskIsWipedOnlyAfterItsReleaseOrWithTheFsid) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  const auto wipe = [&](const char* node, const std::string& fsid = "", bool is_dry = false) {
+    const nlohmann::json request{
+        {"node", node}, {"device", "/dev/sdb"}, {"destroy_all_data", fsid}, {"dry_run", is_dry}};
+    (void)change("wipe", request.dump());
+    return ceph_.machines[node].devices["/dev/sdb"].osd_uuid.empty();
+  };
+  EXPECT_FALSE(wipe("n2"));
+  ASSERT_THAT(change("replace", R"({"node": "n2", "device": "/dev/sdc"})"), StartsWith("200"));
+  EXPECT_FALSE(wipe("n2"));
+  ASSERT_TRUE(settle());
+  EXPECT_FALSE(wipe("n2", "", true));
+  EXPECT_TRUE(wipe("n2"));
+
+  const std::string fsid = view()->ceph.fsid;
+  ASSERT_THAT(change("forget", "{}"), StartsWith("200"));
+  EXPECT_FALSE(wipe("n1"));
+  machine(2).has_power = machine(3).has_power = false;
+  EXPECT_FALSE(wipe("n1"));
+  EXPECT_FALSE(wipe("n1", "another"));
+  container::DeviceFacts& device = machine(1).devices["/dev/sdb"];
+  device.user = "process 7 (ceph-osd)";
+  EXPECT_FALSE(wipe("n1", fsid));
+  device.user.clear();
+  device.signatures.emplace_back("gpt");
+  EXPECT_FALSE(wipe("n1", fsid));
+  device.signatures.pop_back();
+  EXPECT_TRUE(wipe("n1", fsid));
+}
+
+TEST_F(OwnStorageTest, CorruptCopiesDoNotCountUntilTheyAreRepaired) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  ceph_.corrupt_hosts = {"n1", "n2"};
+  ceph_.can_repair = false;
+  world_.run_for(seconds(90));
+  EXPECT_THAT(view()->events.back().text, HasSubstr("cannot be repaired automatically"));
+  EXPECT_THAT(status(), HasSubstr(R"("copies":1)"));
+  EXPECT_THAT(metrics_text(modules_[1]->samples()), HasSubstr("storage_ceph_errors 1"));
+  EXPECT_THAT(change("remove", R"({"node": "n3"})"), HasSubstr("corrupt copies do not count"));
+  ceph_.can_repair = true;
+  world_.run_for(seconds(90));
+  EXPECT_EQ(view()->events.back().text, "the storage is healthy again");
+}
+
+TEST_F(OwnStorageTest, AFailedHostsClientIsEvictedOnceItsWritersAreDead) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  const container::NodeRow node = view()->nodes.at(core::NodeId{3});
+  propose(container::AttachMount{{core::NodeId{3}, node.epoch}, "ceph", "client", {}, 0});
+  power_off(3);
+  ceph_.awaited_client = "client";
+  world_.run_for(lossy_writers_lifetime(node));
+  EXPECT_EQ(ceph_.awaited_client, "client");
+  world_.run_for(seconds(4));
+  EXPECT_EQ(ceph_.awaited_client, "");
+}
+
+TEST_F(OwnStorageTest, AHostWhoseDaemonIsDownKeepsItsClient) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  const core::Life life{core::NodeId{3}, view()->nodes.at(core::NodeId{3}).epoch};
+  propose(container::AttachMount{life, "ceph", "client", {}, 0});
+  host(3).kill_daemon();
+  ceph_.awaited_client = "client";
+  world_.run_for(seconds(60));
+  EXPECT_EQ(ceph_.awaited_client, "client");
+}
+
+TEST_F(OwnStorageTest, RemovingADiskCancelsItsFormatting) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  ceph_.format_time = std::chrono::hours(1);
+  ASSERT_THAT(change("add", R"({"disks": [{"node": "n1", "device": "/dev/sdc"}]})"),
+              StartsWith("200"));
+  EXPECT_FALSE(settle());
+  ASSERT_THAT(change("remove", R"({"node": "n1", "disk": "/dev/sdc"})"), StartsWith("200"));
+  EXPECT_TRUE(settle());
+}
+
+TEST_F(OwnStorageTest, AnOpenDriveIsReportedUntilTheOperatorProtectsIt) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  machine(2).is_drive_open = true;
+  EXPECT_THAT(change("protect", R"({"dry_run": true})"), HasSubstr("node n2: close"));
+  world_.run_for(seconds(60));
+  EXPECT_THAT(status(), HasSubstr("every local user of node n2"));
+  EXPECT_THAT(change("protect", "{}"), StartsWith("200"));
+  EXPECT_FALSE(machine(2).is_drive_open);
+}
+
+TEST_F(OwnStorageTest, ADrainWarnsWhileAnotherHostIsDown) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  const auto drain = [this] {
+    return call(HttpMethod::put, "/v1/nodes/n2", R"({"availability": "drained"})");
+  };
+  EXPECT_THAT(drain(), testing::Not(HasSubstr("do not shut down")));
+  power_off(3);
+  EXPECT_THAT(drain(), HasSubstr("do not shut down or reboot node n2"));
+}
+
+TEST_F(OwnStorageTest, AHostWithAnotherAddressIsReported) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  machine(2).setup.address = "10.0.0.9";
+  world_.run_for(seconds(40));
+  EXPECT_THAT(status(), HasSubstr("from 10.0.0.2 to 10.0.0.9"));
 }
 
 }  // namespace

@@ -2,7 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "base/adapters/curl/curl_client.h"
+#include "base/adapters/process/process.h"
+#include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
 #include "containers/adapters/ceph/setup/ceph_files.h"
 #include "containers/adapters/ceph/setup/ceph_report.h"
@@ -13,7 +14,9 @@ namespace {
 
 /// Outlasts an election with our timeouts, and an operator waits for it.
 constexpr core::Time kReportTimeout = std::chrono::seconds(8);
-constexpr core::Time kBucketTimeout = std::chrono::seconds(10);
+constexpr core::Time kDetailTimeout = std::chrono::seconds(3);
+/// The key in the monitors' store that has the settings which Clouduler applied last.
+constexpr const char* kAppliedSettingsKey = "clouduler/settings";
 /// Spreads the data evenly over about a dozen disks.
 constexpr const char* kDataGroups = "64";
 
@@ -29,32 +32,65 @@ core::Result<std::string> osd_name_of(const std::string& uuid) {
   return osd == nullptr ? std::string() : fmt::format("osd.{}", osd->id);
 }
 
-core::Result<container::BucketKeys> create_s3_user(const std::string& name) {
-  auto user = run_ceph_tool({"radosgw-admin", "user", "info", "--uid=" + name}, {}, kBucketTimeout);
-  if (!user) {
-    user = run_ceph_tool(
-        {"radosgw-admin", "user", "create", "--uid=" + name, "--display-name=" + name}, {},
-        kBucketTimeout);
-  }
-  if (!user) return tl::unexpected(user.error());
-  const auto json = core::json_or_null<nlohmann::json>(*user);
-  const nlohmann::json::json_pointer access("/keys/0/access_key");
-  const nlohmann::json::json_pointer secret("/keys/0/secret_key");
-  if (!json.contains(access) || !json.contains(secret) || !json[access].is_string() ||
-      !json[secret].is_string()) {
-    return core::fail(core::Errc::conflict, fmt::format("the S3 user {} has no key", name),
-                      "create one with `radosgw-admin key create`");
-  }
-  return container::BucketKeys{json[access], json[secret]};
+core::Result<std::string> read_scrub_details(const std::string& group) {
+  TRY(const ProgramResult result,
+      run_program({"rados", "list-inconsistent-obj", group, "--format=json"},
+                  tool_options(kDetailTimeout)));
+  if (result.succeeded()) return result.output;
+  if (result.error_line.starts_with("No scrub information")) return "";
+  return tl::unexpected(result.error());
+}
+
+core::Result<nlohmann::json> ceph_json(container::Words words) {
+  words.emplace_back("--format=json");
+  TRY(const std::string text, ceph_admin(std::move(words), {}, 3 * kReportTimeout));
+  return core::read_json<nlohmann::json>(text);
 }
 
 }  // namespace
 
-core::Result<container::CephReport> read_ceph_report() {
+core::Result<container::CephReport> read_ceph_report(container::ReportScope scope) {
+  if (scope == container::ReportScope::maps) {
+    TRY(const std::string maps, read_ceph_maps());
+    return parse_ceph_report(maps, {});
+  }
   // The maps are read last, so that they show every failure that the statistics show.
   const auto statistics = ceph_admin({"pg", "dump", "--format=json"}, {}, kReportTimeout);
   TRY(const std::string maps, read_ceph_maps());
-  return parse_ceph_report(maps, statistics.value_or(""));
+  TRY(auto report, parse_ceph_report(maps, statistics.value_or(""), read_scrub_details));
+  const std::string timeout =
+      ceph_admin({"config", "get", "mds", "mds_reconnect_timeout"}, {}, kDetailTimeout)
+          .value_or("");
+  report.reconnect_timeout_sec =
+      core::parse_number<std::uint32_t>(timeout.substr(0, timeout.find_first_of(".\n")));
+  return report;
+}
+
+core::Result<void> update_ceph_settings(const container::Texts& wanted) {
+  std::optional<container::Texts> applied;
+  container::Texts current;
+  try {
+    TRY(const auto keys, ceph_json({"config-key", "dump", kAppliedSettingsKey}));
+    if (keys.contains(kAppliedSettingsKey)) {
+      applied = core::json_or_null<nlohmann::json>(keys[kAppliedSettingsKey].get<std::string>())
+                    .get<container::Texts>();
+    }
+    if (applied == wanted) return {};
+    TRY(const auto options, ceph_json({"config", "dump"}));
+    for (const auto& option : options) {
+      if (option.at("section") == "global" && option.value("mask", "").empty())
+        current[option.at("name")] = option.at("value");
+    }
+  } catch (const nlohmann::json::exception& error) {
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("Ceph's settings have an unsupported format: {}", error.what()));
+  }
+  for (const auto& [name, value] : container::settings_to_change(wanted, applied, current)) {
+    TRY_VOID(ceph_admin({"config", "set", "global", name, value}));
+  }
+  TRY_VOID(ceph_admin({"config-key", "set", kAppliedSettingsKey, "-i", "-"},
+                      nlohmann::json(wanted).dump()));
+  return {};
 }
 
 core::Result<void> create_ceph_file_system() {
@@ -77,28 +113,6 @@ core::Result<void> create_gateway_pools() {
   // The first command creates the zone, for which gateways that start together would race.
   TRY_VOID(run_ceph_tool({"radosgw-admin", "user", "list"}));
   return {};
-}
-
-core::Result<container::BucketKeys> create_ceph_bucket(const std::string& name) {
-  TRY(container::BucketKeys keys, create_s3_user(name));
-  CurlRequest request;
-  request.method = "PUT";
-  request.url = fmt::format("http://127.0.0.1:{}/{}", container::kCephGatewayPort, name);
-  request.headers = {
-      // The SHA-256 of an empty body.
-      {"x-amz-content-sha256", "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"}};
-  request.s3_login = keys.access_key + ":" + keys.secret_key;
-  request.max_response_bytes = 4096;
-  request.timeout = kBucketTimeout;
-  TRY(const CurlResponse response, send_blocking(std::move(request)));
-  if (response.status == 200) return keys;
-  if (response.status == 0 || response.status >= 500) {
-    return core::fail(core::Errc::unavailable,
-                      "the S3 gateway does not respond yet: " + response.brief_problem);
-  }
-  return core::fail(
-      core::Errc::conflict,
-      fmt::format("the S3 gateway refused to create the bucket {}: {:.300}", name, response.body));
 }
 
 core::Result<void> drain_ceph_disk(const std::string& uuid) {

@@ -9,13 +9,13 @@
 
 namespace adapters {
 
-core::Result<container::CephReport> read_ceph_report();
+core::Result<container::CephReport> read_ceph_report(container::ReportScope scope);
+core::Result<void> update_ceph_settings(const container::Texts& wanted);
 
 core::Result<void> create_ceph_file_system();
 /// Returns the keyring of the drive's user.
 core::Result<std::string> create_drive_user();
 core::Result<void> create_gateway_pools();
-core::Result<container::BucketKeys> create_ceph_bucket(const std::string& name);
 
 core::Result<void> drain_ceph_disk(const std::string& uuid);
 core::Result<void> purge_ceph_disk(const std::string& uuid);

@@ -25,6 +25,13 @@ constexpr const char* kUdevRule =
     "# Written by `clouduler storage`.\n"
     "SUBSYSTEM==\"block\", ENV{ID_FS_TYPE}==\"ceph_bluestore\", OWNER=\"ceph\", GROUP=\"ceph\"\n";
 
+constexpr const char* kNeedrestartFile = "/etc/needrestart/conf.d/clouduler.conf";
+constexpr const char* kNeedrestartRules = R"(# Written by `clouduler storage`.
+# Automatic updates would restart these services on all hosts at once. Reboot the hosts in turn.
+$nrconf{override_rc}{qr(^ceph)} = 0;
+$nrconf{override_rc}{qr(^clouduler-daemon)} = 0;
+)";
+
 core::Result<void> write_ceph_file(const fs::path& path, const std::string& text,
                                    unsigned mode = 0644) {
   if (const int error = make_shared_directories(path.parent_path())) {
@@ -48,7 +55,9 @@ core::Result<void> enable_daemon(const std::string& kind, const std::string& id)
   const std::string folder = ceph_daemon_folder(kind, id);
   TRY_VOID(run_ceph_tool({"chown", "-R", "ceph:ceph", folder}));
   TRY_VOID(sync_file_system(folder));
-  TRY_VOID(systemctl({"enable", "ceph.target", "ceph-" + kind + ".target", unit_of(kind, id)}));
+  TRY_VOID(systemctl({"enable", "ceph.target", "ceph-" + kind + ".target"}));
+  // `enable` fails on the invalid alias in Debian's gateway unit of Ceph 20.
+  TRY_VOID(systemctl({"add-wants", "ceph-" + kind + ".target", unit_of(kind, id)}));
   TRY_VOID(sync_file_system("/etc/systemd/system"));
   return systemctl({"start", unit_of(kind, id)});
 }
@@ -88,9 +97,9 @@ core::Result<void> create_monitor(const std::string& name, const Prepare& prepar
     fs::remove_all(work, ignored);
     if (const int error = make_directories(work)) return disk_failure("cannot create", work, error);
     TRY_VOID(prepare(work));
-    TRY_VOID(run_ceph_tool({"ceph-mon", "--mkfs", "--id", name, "--mon-data", work + "/store",
-                            "--monmap", work + "/monmap", "--keyring", work + "/keyring",
-                            "--log-file="}));
+    TRY_VOID(run_ceph_formatter({"ceph-mon", "--mkfs", "--id", name, "--mon-data", work + "/store",
+                                 "--monmap", work + "/monmap", "--keyring", work + "/keyring",
+                                 "--log-file="}));
     TRY_VOID(sync_file_system(work));
     if (::rename((work + "/store").c_str(), folder.c_str()) != 0) {
       return disk_failure("cannot create", folder);
@@ -111,7 +120,7 @@ core::Result<std::string> new_keyring(const std::string& entity, const Words& se
 core::Result<void> wait_for_daemon(const std::string& kind, const std::string& id) {
   const Words query{"daemon", kind + "." + id, kind == "mon" ? "mon_status" : "status"};
   const auto deadline = std::chrono::steady_clock::now() + kCephToolTimeout;
-  while (std::chrono::steady_clock::now() < deadline) {
+  while (std::chrono::steady_clock::now() < deadline && !CephToolCancellation::is_requested()) {
     const auto status = core::json_or_null<nlohmann::json>(ceph_admin(query).value_or(""));
     for (const char* state : {"leader", "peon", "active"}) {
       if (status.contains("state") && status["state"] == state) return {};
@@ -137,15 +146,42 @@ core::Result<void> restart_units(const std::string& kind, const Words& ids, cons
 
 }  // namespace
 
+core::Result<void> update_ceph_files() {
+  // It outlives an interruption between a change and the reload.
+  const std::string reload_marker = "/run/clouduler-reload-needed";
+  for (const char* kind : {"mon", "mgr", "osd", "mds", "radosgw"}) {
+    const auto path = fmt::format("/etc/systemd/system/ceph-{}@.service.d/clouduler.conf", kind);
+    TRY(const auto existing, read_file(path));
+    const std::string text = ceph_unit_override(kind, existing);
+    if (text == existing) continue;
+    TRY_VOID(write_ceph_file(reload_marker, ""));
+    TRY_VOID(write_ceph_file(path, text));
+  }
+  if (exists(reload_marker).value_or(true)) TRY_VOID(systemctl({"daemon-reload"}));
+  TRY_VOID(remove_file(reload_marker));
+  TRY(const bool has_rules, exists(kNeedrestartFile));
+  return has_rules ? core::Result<void>() : write_ceph_file(kNeedrestartFile, kNeedrestartRules);
+}
+
+core::Result<void> link_ceph_disk(const container::CephDisk& disk) {
+  std::error_code error;
+  const fs::path device = fs::canonical(disk.path, error);
+  if (error) return disk_failure("cannot resolve", disk.path, error.value());
+  for (const auto& [uuid, id] : marked_osds()) {
+    const std::string link = ceph_daemon_folder("osd", id) + "/block";
+    // The OSD that had this name before must not open the device.
+    if (uuid == disk.uuid || fs::canonical(link, error) == device) TRY_VOID(remove_file(link));
+    if (uuid == disk.uuid && ::symlink(disk.path.c_str(), link.c_str()) != 0)
+      return disk_failure("cannot create", link);
+  }
+  return {};
+}
+
 core::Result<void> configure_ceph(const container::CephStep& step, const std::string& address) {
   TRY(const auto config, read_file(kCephConfigFile));
   if (config) return write_ceph_file(kCephConfigFile, with_monitors(*config, step.monitors));
-  for (const char* kind : {"mon", "mgr", "osd", "mds", "radosgw"}) {
-    const auto path = fmt::format("/etc/systemd/system/ceph-{}@.service.d/clouduler.conf", kind);
-    TRY_VOID(write_ceph_file(path, ceph_unit_override(kind)));
-  }
+  TRY_VOID(update_ceph_files());
   TRY_VOID(write_ceph_file("/etc/udev/rules.d/96-clouduler-ceph.rules", kUdevRule));
-  TRY_VOID(systemctl({"daemon-reload"}));
   return write_ceph_file(kCephConfigFile, ceph_config_text(step, address));
 }
 
@@ -165,11 +201,17 @@ core::Result<void> found_ceph(const container::CephStep& step, const std::string
     return {};
   }));
   // This keeps the options that the operator has set.
-  TRY_VOID(ceph_admin({"config", "assimilate-conf", "-i", "-"}, kCephTuning));
+  std::string options = "[global]\n";
+  for (const auto& [name, value] : step.settings) options += fmt::format("{} = {}\n", name, value);
+  TRY_VOID(ceph_admin({"config", "assimilate-conf", "-i", "-"}, options));
   return {};
 }
 
-core::Result<void> add_ceph_host(const std::string& name) {
+core::Result<void> add_ceph_host(const std::string& name, const std::string& address) {
+  // The node's address may have changed since it received the file.
+  TRY(const auto config, read_file(kCephConfigFile));
+  if (config && ceph_daemon_ids("mon").empty())
+    TRY_VOID(write_ceph_file(kCephConfigFile, with_own_address(*config, address)));
   TRY_VOID(create_monitor(name, [](const std::string& work) {
     return ceph_admin_each({{"auth", "get", "mon.", "-o", work + "/keyring"},
                             {"mon", "getmap", "-o", work + "/monmap"}});
@@ -201,13 +243,10 @@ core::Result<void> add_ceph_disk(const container::CephDisk& disk) {
                        {"mon", "allow profile osd", "mgr", "allow profile osd", "osd", "allow *"}));
   // ceph-osd writes this file last. Without it, the OSD has never run.
   TRY(const bool is_formatted, exists(folder + "/ready"));
+  TRY_VOID(link_ceph_disk(disk));
   if (!is_formatted) {
-    TRY_VOID(remove_file(folder + "/block"));
-    if (::symlink(disk.path.c_str(), (folder + "/block").c_str()) != 0) {
-      return disk_failure("cannot create", folder + "/block");
-    }
-    TRY_VOID(run_ceph_tool({"ceph-osd", "--mkfs", "--id", id, "--osd-uuid", disk.uuid,
-                            "--osd-objectstore=bluestore", "--log-file="}));
+    TRY_VOID(run_ceph_formatter({"ceph-osd", "--mkfs", "--id", id, "--osd-uuid", disk.uuid,
+                                 "--osd-objectstore=bluestore", "--log-file="}));
   }
   TRY_VOID(run_ceph_tool({"chmod", "o=", disk.path}));
   TRY_VOID(enable_daemon("osd", id));

@@ -12,7 +12,9 @@ namespace adapters {
 core::Result<void> configure_ceph(const container::CephStep& step, const std::string& address);
 core::Result<void> found_ceph(const container::CephStep& step, const std::string& address);
 core::Result<void> install_ceph_keyring(const std::string& path, const std::string& keyring);
-core::Result<void> add_ceph_host(const std::string& name);
+core::Result<void> add_ceph_host(const std::string& name, const std::string& address);
+core::Result<void> update_ceph_files();
+core::Result<void> link_ceph_disk(const container::CephDisk& disk);
 core::Result<void> add_ceph_disk(const container::CephDisk& disk);
 core::Result<void> add_ceph_gateway(const std::string& name);
 core::Result<void> stop_ceph_disk(const std::string& uuid);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <sstream>
 
 #include "base/adapters/files/file.h"
@@ -61,40 +62,6 @@ std::string find_other_ceph() {
 }
 
 }  // namespace
-
-const char* const kCephTuning = R"([global]
-auth_allow_insecure_global_id_reclaim = false
-osd_pool_default_size = 3
-osd_pool_default_min_size = 2
-osd_pool_default_pg_num = 8
-osd_pool_default_pg_autoscale_mode = off
-osd_memory_target = 1073741824
-mon_memory_target = 536870912
-mds_cache_memory_limit = 536870912
-mon_data_avail_warn = 10
-mon_osd_blocklist_default_expire = 315360000
-osd_heartbeat_interval = 1
-osd_heartbeat_grace = 5
-osd_mon_report_interval = 1
-mon_osd_adjust_heartbeat_grace = false
-osd_fast_shutdown_notify_mon = true
-osd_max_backfills = 4
-osd_recovery_sleep_hdd = 0.01
-mon_lease = 2
-mon_election_timeout = 2
-mon_tick_interval = 1
-paxos_propose_interval = 0.2
-mon_client_ping_interval = 1
-mon_client_ping_timeout = 4
-mon_mgr_beacon_grace = 10
-mds_beacon_interval = 1
-mds_beacon_grace = 6
-mds_beacon_mon_down_grace = 6
-mds_tick_interval = 1
-mds_reconnect_timeout = 5
-ms_max_backoff = 2
-rgw_thread_pool_size = 64
-)";
 
 std::string ceph_daemon_folder(const std::string& kind, const std::string& id) {
   return fmt::format("{}/{}/ceph-{}", kCephDataFolder, kind, id);
@@ -165,6 +132,17 @@ std::string with_monitors(const std::string& config, const container::Words& mon
   return text;
 }
 
+std::string with_own_address(const std::string& config, const std::string& address) {
+  constexpr std::string_view kMonitorLine = "\npublic_addrv = v2:";
+  const std::size_t line = config.find(kMonitorLine);
+  if (line == std::string::npos) return config;
+  const std::size_t begin = line + kMonitorLine.size();
+  const std::string old = config.substr(begin, config.find(':', begin) - begin);
+  std::string text = std::string(config).replace(begin, old.size(), address);
+  boost::replace_all(text, "_addr = " + old + "\n", "_addr = " + address + "\n");
+  return text;
+}
+
 void read_ceph_config(const std::string& config, container::CephSetup& setup) {
   std::istringstream lines(config);
   for (std::string line; std::getline(lines, line);) {
@@ -184,11 +162,27 @@ void read_ceph_config(const std::string& config, container::CephSetup& setup) {
   setup.monitors.clear();
 }
 
-std::string ceph_unit_override(const std::string& kind) {
-  std::string text = R"(# Written by `clouduler storage`.
+std::string ceph_unit_override(const std::string& kind,
+                               const std::optional<std::string>& existing) {
+  // Not before the daemon, which would otherwise stay down while both are restarted.
+  const std::string order = fmt::format("Before={} docker.service", kShutdownUnit);
+  const std::string folder = ceph_daemon_folder("osd", "%i");
+  // The link can lead to another disk after a reboot.
+  const std::string ownership = fmt::format(
+      "ExecStartPre=-+/bin/sh -c 'cd {} && head -c 60 block | grep -qaFf {} && chown ceph:ceph "
+      "block'\n",
+      folder, kOsdMarker);
+  if (existing) {  // Release 0.4 wrote these lines.
+    std::string text = *existing;
+    boost::replace_all(text, "Before=clouduler-daemon.service docker.service", order);
+    boost::replace_all(text, "ExecStartPre=-+/bin/chown ceph:ceph " + folder + "/block\n",
+                       ownership);
+    return text;
+  }
+  return fmt::format(R"(# Written by `clouduler storage`.
 [Unit]
 # At shutdown, containers and the mount must stop first.
-Before=clouduler-daemon.service docker.service
+{}
 # A daemon must come back by itself after an outage of any length.
 StartLimitIntervalSec=0
 
@@ -199,11 +193,8 @@ RestartSec=5
 TimeoutStopSec=20
 # Otherwise a daemon that gets the same process ID after a reboot is taken for its predecessor.
 Environment=CEPH_USE_RANDOM_NONCE=1
-)";
-  if (kind == "osd") {
-    text += "ExecStartPre=-+/bin/chown ceph:ceph " + ceph_daemon_folder(kind, "%i") + "/block\n";
-  }
-  return text;
+{})",
+                     order, kind == "osd" ? ownership : "");
 }
 
 core::Result<container::CephSetup> read_ceph_setup() {

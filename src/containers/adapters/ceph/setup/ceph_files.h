@@ -21,6 +21,9 @@ inline constexpr const char* kOsdMarker = "clouduler-uuid";
 /// In a gateway's folder, once the gateway has started.
 inline constexpr const char* kGatewayMarker = "done";
 
+/// Stops containers and mounts at shutdown. `systemctl stop 'clouduler*'` must not match it.
+inline constexpr const char* kShutdownUnit = "stop-clouduler.service";
+
 /// Such as /var/lib/ceph/osd/ceph-0.
 std::string ceph_daemon_folder(const std::string& kind, const std::string& id);
 
@@ -39,11 +42,12 @@ std::string with_monitors(const std::string& config, const container::Words& mon
 /// Sets `fsid` and `monitors`, or `obstacle` if Clouduler did not write this ceph.conf.
 void read_ceph_config(const std::string& config, container::CephSetup& setup);
 
-/// The options for Ceph's central configuration, where `ceph config set` can change them.
-extern const char* const kCephTuning;
+/// Replaces the address of this machine's daemons.
+std::string with_own_address(const std::string& config, const std::string& address);
 
-/// The drop-in for the systemd unit of one kind of daemon.
-std::string ceph_unit_override(const std::string& kind);
+/// The drop-in for the systemd unit of one kind of daemon. An `existing` one keeps the operator's
+/// changes.
+std::string ceph_unit_override(const std::string& kind, const std::optional<std::string>& existing);
 
 /// Everything except `address` and `has_drive`. Blocks.
 core::Result<container::CephSetup> read_ceph_setup();

@@ -13,6 +13,19 @@ namespace {
 using CephJson = nlohmann::json;
 using container::CephReport;
 
+/// Each takes a program. The copies of the other inconsistent groups do not count.
+constexpr std::size_t kMaxExaminedGroups = 4;
+
+/// Errors that identify a bad copy by themselves. BlueStore returns a read error if a checksum is
+/// wrong, and `_info` compares with the checksum or size that was stored at the write.
+constexpr std::string_view kDecisiveErrors[] = {"read_error",
+                                                "stat_error",
+                                                "missing",
+                                                "data_digest_mismatch_info",
+                                                "omap_digest_mismatch_info",
+                                                "size_mismatch_info",
+                                                "obj_size_info_mismatch"};
+
 void read_osds(const CephJson& json, CephReport& report) {
   for (const CephJson& one : json.at("osdmap").at("osds")) {
     report.osds.push_back({.id = one.at("osd"),
@@ -62,9 +75,59 @@ void read_daemons(const CephJson& json, CephReport& report) {
     }
   }
   report.is_full = json.at("health").at("checks").contains("OSD_FULL");
-  for (const CephJson& check : json.at("health").at("checks")) {
+  if (json.at("osdmap").value("flags", "").find("pause") != std::string::npos)
+    report.checks.push_back({container::kOsdsPaused});
+  for (const auto& [code, check] : json.at("health").at("checks").items()) {
+    const std::string severity = check.at("severity");
+    report.checks.push_back({code, severity != "HEALTH_WARN" && severity != "HEALTH_OK"});
     report.health.push_back(check.at("summary").at("message"));
   }
+}
+
+/// Removes the OSDs with a bad copy from `good`. Returns false unless checksums identify a good
+/// copy of each object.
+bool drop_corrupt_copies(const CephJson& details, std::vector<std::uint32_t>& good) {
+  for (const CephJson& object : details.at("inconsistents")) {
+    std::vector<CephJson> intact;
+    for (CephJson copy : object.at("shards")) {
+      for (const CephJson& error : copy.at("errors")) {
+        if (std::ranges::count(kDecisiveErrors, error.get<std::string>()) == 0) return false;
+        std::erase(good, copy.at("osd").get<std::uint32_t>());
+      }
+      for (const char* name : {"osd", "primary"}) copy.erase(name);
+      if (copy.at("errors").empty()) intact.push_back(std::move(copy));
+    }
+    const auto differs = [&intact](const CephJson& copy) { return copy != intact.front(); };
+    if (intact.empty() || intact.size() == object.at("shards").size() ||
+        std::ranges::any_of(intact, differs))
+      return false;
+  }
+  return !details.at("inconsistents").empty();
+}
+
+void examine_group(const CephJson& json, const ReadScrubDetails& read, CephReport& report) {
+  using Need = container::InconsistentGroup::Need;
+  const std::string states = json.at("state");
+  const auto is = [&](const char* state) { return states.find(state) != std::string::npos; };
+  if (!is("inconsistent") && !is("failed_repair")) return;
+  container::InconsistentGroup group{json.at("pgid")};
+  std::vector<std::uint32_t>& good = report.groups.back().complete;
+  if (read && report.inconsistent.size() < kMaxExaminedGroups && !is("scrubbing")) {
+    const auto details = read(group.id);
+    if (details && details->empty()) {
+      group.need = Need::scrub;
+    } else if (details) {
+      group.need = drop_corrupt_copies(core::json_or_null<CephJson>(*details), good) ? Need::repair
+                                                                                     : Need::review;
+    }
+  }
+  if (group.need != Need::repair) good.clear();
+  if (is("failed_repair") && !is("scrubbing")) {
+    group.need = Need::review;
+  } else if (!is("clean") || is("repair")) {
+    group.need = Need::wait;
+  }
+  report.inconsistent.push_back(std::move(group));
 }
 
 /// Counts copies as `ceph osd ok-to-stop` does.
@@ -91,11 +154,12 @@ container::CephGroup read_group(const CephJson& json, CephReport& report) {
   return group;
 }
 
-void read_statistics(const CephJson& json, CephReport& report) {
+void read_statistics(const CephJson& json, const ReadScrubDetails& details, CephReport& report) {
   const CephJson& map = json.at("pg_map");
   report.has_statistics = json.at("pg_ready");
   for (const CephJson& group : map.at("pg_stats")) {
     report.groups.push_back(read_group(group, report));
+    examine_group(group, details, report);
   }
   const CephJson& sum = map.at("pg_stats_sum").at("stat_sum");
   const auto count = [&](const char* name) {
@@ -114,7 +178,8 @@ void read_statistics(const CephJson& json, CephReport& report) {
 
 }  // namespace
 
-core::Result<CephReport> parse_ceph_report(std::string_view report, std::string_view statistics) {
+core::Result<CephReport> parse_ceph_report(std::string_view report, std::string_view statistics,
+                                           const ReadScrubDetails& details) {
   CephReport parsed;
   TRY(const CephJson maps, core::read_json<CephJson>(report));
   try {
@@ -122,7 +187,7 @@ core::Result<CephReport> parse_ceph_report(std::string_view report, std::string_
     read_daemons(maps, parsed);
     if (statistics.empty()) return parsed;
     TRY(const CephJson groups, core::read_json<CephJson>(statistics));
-    read_statistics(groups, parsed);
+    read_statistics(groups, details, parsed);
   } catch (const CephJson::exception& error) {
     return core::fail(core::Errc::corrupt,
                       fmt::format("Ceph's report has an unsupported format: {}", error.what()));

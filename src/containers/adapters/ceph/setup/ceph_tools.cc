@@ -6,17 +6,48 @@
 #include "containers/adapters/ceph/ceph_client.h"
 
 namespace adapters {
+namespace {
 
-core::Result<std::string> run_ceph_tool(std::vector<std::string> command, std::string input,
-                                        core::Time timeout) {
+thread_local const std::atomic<bool>* ceph_cancel_flag = nullptr;
+
+core::Result<std::string> run_ceph_program(std::vector<std::string> command, RunOptions options) {
+  if (CephToolCancellation::is_requested())
+    return core::fail(core::Errc::unavailable, "the step was cancelled");
+  options.cancel = ceph_cancel_flag;
   const std::string shown = fmt::to_string(fmt::join(command, " "));
   if (std::string path = find_ceph_program(command[0]); !path.empty()) command[0] = std::move(path);
-  TRY(ProgramResult result, run_program(command, tool_options(timeout, std::move(input))));
+  TRY(ProgramResult result, run_program(command, options));
   if (result.succeeded()) return std::move(result.output);
   if (result.end == ProgramResult::End::timeout) {
     return core::fail(core::Errc::unknown, fmt::format("`{}` timed out", shown));
   }
   return core::fail(core::Errc::unknown, fmt::format("`{}` failed: {}", shown, result.error_line));
+}
+
+}  // namespace
+
+CephToolCancellation::CephToolCancellation(const std::atomic<bool>& flag) {
+  ceph_cancel_flag = &flag;
+}
+
+CephToolCancellation::~CephToolCancellation() {
+  ceph_cancel_flag = nullptr;
+}
+
+bool CephToolCancellation::is_requested() {
+  return ceph_cancel_flag != nullptr && *ceph_cancel_flag;
+}
+
+core::Result<std::string> run_ceph_tool(std::vector<std::string> command, std::string input,
+                                        core::Time timeout) {
+  return run_ceph_program(std::move(command), tool_options(timeout, std::move(input)));
+}
+
+core::Result<void> run_ceph_formatter(std::vector<std::string> command) {
+  RunOptions options = tool_options(kCephToolTimeout);
+  options.runs_while_busy = true;
+  TRY_VOID(run_ceph_program(std::move(command), options));
+  return {};
 }
 
 core::Result<std::string> ceph_admin(std::vector<std::string> words, std::string input,

@@ -18,6 +18,7 @@
 #include "base/adapters/process/process.h"
 #include "base/core/path.h"
 #include "containers/adapters/ceph/ceph_client.h"
+#include "containers/adapters/ceph/setup/osd_label.h"
 
 namespace adapters {
 namespace {
@@ -37,18 +38,6 @@ std::string first_line_of(const std::string& path) {
   std::ifstream file(path);
   std::getline(file, line);
   return line;
-}
-
-/// The kernel's names, such as /dev/sdb, can change at a reboot.
-std::string stable_device_name(const std::string& device) {
-  for (const char* folder : {"/dev/disk/by-partuuid", "/dev/disk/by-id", "/dev/disk/by-path"}) {
-    for (const std::string& name : entries_of(folder)) {
-      std::error_code ignored;
-      std::string link = fmt::format("{}/{}", folder, name);
-      if (fs::canonical(link, ignored) == device) return link;
-    }
-  }
-  return device;
 }
 
 /// Finds a process that has the file open, or a loop device that is backed by it.
@@ -85,20 +74,9 @@ bool is_blank_file(const File& file) {
 
 core::Result<void> read_signatures(const File& file, const std::string& path,
                                    container::DeviceFacts& facts) {
-  constexpr std::string_view kLabel = "bluestore block device\n";
-  constexpr std::size_t kUuidBytes = 36;
-  std::string head(kLabel.size() + kUuidBytes, '\0');
-  std::size_t got = 0;
-  // A running OSD writes directly, so the page cache may be older than its label.
-  ::posix_fadvise(file.fd(), 0, 0, POSIX_FADV_DONTNEED);
-  if (const int error = read_at(file.fd(), head.data(), head.size(), 0, got)) {
-    return core::fail(core::Errc::unavailable, std::strerror(error));
-  }
-  if (head.starts_with(kLabel)) {
-    facts.osd_uuid = head.substr(kLabel.size());
-    facts.signatures.emplace_back("ceph_bluestore");
-    return {};
-  }
+  TRY(const OsdLabel label, read_osd_label(file));
+  if (!label.is_copy) facts.osd_uuid = label.uuid;
+  if (!label.uuid.empty()) facts.signatures.emplace_back(container::kOsdSignature);
   const std::string wipefs = find_ceph_program("wipefs");
   TRY(const std::string types, program_output({wipefs.empty() ? "wipefs" : wipefs, "--no-act",
                                                "--noheadings", "--output", "TYPE", "--", path},
@@ -113,7 +91,7 @@ core::Result<void> read_signatures(const File& file, const std::string& path,
   return {};
 }
 
-void inspect_block_device(const File& file, const std::string& path, dev_t number,
+void inspect_block_device(const File& file, const std::string& path, dev_t number, bool is_claimed,
                           container::DeviceFacts& facts) {
   int is_read_only = 0;
   if (::ioctl(file.fd(), BLKGETSIZE64, &facts.bytes) != 0 ||
@@ -121,7 +99,7 @@ void inspect_block_device(const File& file, const std::string& path, dev_t numbe
     facts.problem = "cannot be written; choose another device";
   }
   facts.path = stable_device_name(path);
-  if (facts.user.empty() && !File::open(path, O_RDONLY | O_EXCL)) {
+  if (!is_claimed && facts.user.empty() && !File::open(path, O_RDONLY | O_EXCL)) {
     facts.user = "a mount, swap, RAID or LVM";
   }
   const std::string folder = fmt::format("/sys/dev/block/{}:{}/", major(number), minor(number));
@@ -132,6 +110,17 @@ void inspect_block_device(const File& file, const std::string& path, dev_t numbe
 }
 
 }  // namespace
+
+std::string stable_device_name(const std::string& device) {
+  for (const char* folder : {"/dev/disk/by-partuuid", "/dev/disk/by-id", "/dev/disk/by-path"}) {
+    for (const std::string& name : entries_of(folder)) {
+      std::error_code ignored;
+      std::string link = fmt::format("{}/{}", folder, name);
+      if (fs::canonical(link, ignored) == device) return link;
+    }
+  }
+  return device;
+}
 
 std::string why_osd_cannot_open(const std::string& path) {
   // The units hide these folders or make them read-only, and the last is the storage itself.
@@ -152,7 +141,7 @@ std::string why_osd_cannot_open(const std::string& path) {
   return "";
 }
 
-container::DeviceFacts inspect_device(const std::string& device) {
+container::DeviceFacts inspect_device(const std::string& device, bool is_claimed) {
   container::DeviceFacts facts;
   std::error_code error;
   facts.path = fs::canonical(device, error);
@@ -179,7 +168,7 @@ container::DeviceFacts inspect_device(const std::string& device) {
     facts.is_sparse = status.st_blocks * kStatBlockBytes < status.st_size;
     facts.problem = why_osd_cannot_open(path);
   } else {
-    inspect_block_device(file, path, status.st_rdev, facts);
+    inspect_block_device(file, path, status.st_rdev, is_claimed, facts);
   }
   if (const auto read = read_signatures(file, path, facts); !read) {
     facts.problem = "cannot be checked for data: " + read.error().context;

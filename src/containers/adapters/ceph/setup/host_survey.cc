@@ -1,17 +1,17 @@
 #include "containers/adapters/ceph/setup/host_survey.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <sys/socket.h>
 #include <sys/statvfs.h>
 #include <sys/timex.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <fstream>
 #include <sstream>
 
 #include "base/adapters/files/file.h"
+#include "containers/adapters/ceph/ceph_client.h"
+#include "containers/adapters/ceph/port_checks.h"
 #include "containers/adapters/ceph/setup/ceph_files.h"
 #include "containers/adapters/ceph/setup/ceph_tools.h"
 #include "containers/adapters/ceph/setup/device_facts.h"
@@ -22,47 +22,16 @@ namespace {
 /// Allows for one lost packet.
 constexpr auto kPortTimeout = std::chrono::milliseconds(2500);
 
-struct PortTry {
-  File socket;
-  int error = 0;
-};
-
-/// Calls `bind` or `connect` on a new socket that does not block.
-PortTry try_port(const std::string& address, std::uint16_t port, decltype(&::connect) call) {
-  sockaddr_in target{};
-  target.sin_family = AF_INET;
-  target.sin_port = htons(port);
-  PortTry attempt{File(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0))};
-  if (::inet_pton(AF_INET, address.c_str(), &target.sin_addr) != 1) return attempt;
-  const int on = 1;
-  ::setsockopt(attempt.socket.fd(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  if (call(attempt.socket.fd(), reinterpret_cast<const sockaddr*>(&target), sizeof(target)) != 0) {
-    attempt.error = errno;
-  }
-  return attempt;
-}
-
 /// Nothing listens yet, so a refused connection shows that packets arrive.
 container::Words find_blocked_ports(const container::Words& peers) {
-  std::map<std::string, PortTry> attempts;
+  container::Words endpoints;
   for (const std::string& peer : peers) {
     for (const std::uint16_t port : {container::kCephMonitorPort, container::kCephFirstDaemonPort,
                                      container::kCephLastDaemonPort}) {
-      attempts[fmt::format("{}:{}", peer, port)] = try_port(peer, port, &::connect);
+      endpoints.push_back(fmt::format("{}:{}", peer, port));
     }
   }
-  container::Words blocked;
-  const auto deadline = std::chrono::steady_clock::now() + kPortTimeout;
-  for (auto& [name, attempt] : attempts) {
-    const auto left = (deadline - std::chrono::steady_clock::now()) / std::chrono::milliseconds(1);
-    pollfd wait{.fd = attempt.socket.fd(), .events = POLLOUT, .revents = 0};
-    if (attempt.error == EINPROGRESS && ::poll(&wait, 1, std::max(0, static_cast<int>(left))) > 0) {
-      socklen_t size = sizeof(attempt.error);
-      ::getsockopt(wait.fd, SOL_SOCKET, SO_ERROR, &attempt.error, &size);
-    }
-    if (attempt.error != 0 && attempt.error != ECONNREFUSED) blocked.push_back(name);
-  }
-  return blocked;
+  return unreachable_endpoints(endpoints, kPortTimeout);
 }
 
 std::uint32_t installed_ceph_major() {
@@ -93,12 +62,23 @@ container::HostSurvey survey_host(container::CephSetup setup,
   timex clock{};
   survey.is_clock_synchronized = ::adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) == 0;
   // The other daemons take the first free ports of their range.
-  if (try_port(survey.setup.address, container::kCephMonitorPort, &::bind).error == EADDRINUSE) {
+  if (is_port_in_use(survey.setup.address, container::kCephMonitorPort)) {
     survey.busy_ports.push_back(container::kCephMonitorPort);
   }
   survey.blocked = find_blocked_ports(request.peers);
   for (const std::string& device : request.devices) survey.devices[device] = inspect_device(device);
   return survey;
+}
+
+void survey_clients(CephClientKind client, container::HostInventory& inventory) {
+  const auto kinds =
+      usable_ceph_clients({.config = "", .client = client}).value_or(std::vector<CephClientKind>());
+  inventory.has_kernel_client = std::ranges::count(kinds, CephClientKind::kernel) != 0;
+  inventory.has_fuse_client = std::ranges::count(kinds, CephClientKind::fuse) != 0;
+  // A key is base64 and begins with its type, which is 2 for aes256k.
+  inventory.has_aes256k =
+      run_ceph_tool({"ceph-authtool", "--gen-print-key"}).value_or("").starts_with("Ag");
+  std::ifstream("/proc/sys/kernel/osrelease") >> inventory.kernel_major;
 }
 
 }  // namespace adapters

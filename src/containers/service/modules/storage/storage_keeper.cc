@@ -14,6 +14,10 @@ using CephStepKind = container::CephStep::Kind;
 
 /// After a failed step or without a quorum. An operator may be installing a missing package.
 constexpr core::Time kStorageRetryPause = std::chrono::seconds(3);
+/// A dying disk can hang, and must not delay its own replacement.
+constexpr core::Time kLabelTimeout = std::chrono::seconds(5);
+/// Ceph's statistics take a few seconds to show that a scrub has begun.
+constexpr core::Time kScrubStartPause = std::chrono::seconds(15);
 /// Each other node can overtake a proposal once.
 constexpr std::size_t kMaxRecordAttempts = container::kMaxCephHosts + 1;
 
@@ -23,6 +27,7 @@ ports::Task<void> StorageKeeper::run() {
   for (;;) {
     const container::StatePtr view = context_.service.view();
     if (!view->ceph.exists()) {
+      machine_ = container::CephMachine();
       set_problem("");
       co_await row_changed(view->ceph.version);
       continue;
@@ -41,18 +46,40 @@ ports::Task<void> StorageKeeper::row_changed(core::Index version) {
   }
 }
 
+ports::Task<void> StorageKeeper::cancellation(container::CephStep step) {
+  for (auto view = context_.service.view(); !is_cancelled(view->ceph, step);
+       view = context_.service.view()) {
+    co_await row_changed(view->ceph.version);
+  }
+}
+
+ports::Task<core::Result<void>> StorageKeeper::inspect_machine(std::string self) {
+  CO_TRY(machine_.setup, co_await host_.setup());
+  machine_.disks.clear();
+  const container::InventoryRequest request;
+  const auto first = co_await ports::first_of(
+      host_.inventory(request), context_.timers.sleep_until(context_.timers.now() + kLabelTimeout));
+  if (first.index() != 0 || !std::get<0>(first)) co_return core::Result<void>();
+  const container::HostInventory& inventory = *std::get<0>(first);
+  machine_.disks = inventory.disks;
+  if (!std::exchange(was_drive_open_, inventory.is_drive_open) && inventory.is_drive_open) {
+    context_.log_warning(container::open_drive_warning({self}));
+  }
+  co_return core::Result<void>();
+}
+
 ports::Task<core::Time> StorageKeeper::pass(container::StatePtr view) {
   const std::string self = node_name(*view, context_.service.status().self);
-  const auto setup = co_await host_.setup();
-  if (!setup) {
-    set_problem(setup.error().context);
+  const auto inspected = co_await inspect_machine(self);
+  if (!inspected) {
+    set_problem(inspected.error().context);
     co_return kStorageRetryPause;
   }
   container::CephAnswer report;
-  container::CephPlan plan = plan_ceph(*view, self, *setup, report);
+  container::CephPlan plan = plan_ceph(*view, self, machine_, report);
   if (plan.needs_report) {
-    report = co_await host_.report();
-    plan = plan_ceph(*view, self, *setup, report);
+    report = co_await host_.report(container::ReportScope::all);
+    plan = plan_ceph(*view, self, machine_, report);
   }
   std::string problem = plan.problem;
   const auto earlier_warnings = std::exchange(unconfirmed_warnings_, std::nullopt);
@@ -64,7 +91,9 @@ ports::Task<core::Time> StorageKeeper::pass(container::StatePtr view) {
       continue;
     }
     const auto done = co_await carry_out(view, step);
-    if (done) co_return core::Time(0);
+    const bool is_scrub =
+        step.kind == CephStepKind::scrub_group || step.kind == CephStepKind::repair_group;
+    if (done) co_return is_scrub ? kScrubStartPause : core::Time(0);
     if (done.error().code == core::Errc::fenced) co_return kStorageRetryPause;
     problem = fmt::format("cannot {}: {}", describe(step), done.error().context);
   }
@@ -88,7 +117,11 @@ ports::Task<core::Result<void>> StorageKeeper::carry_out(container::StatePtr vie
     const container::SetDefaultDrive command{container::kCephDrive, context_.timers.wall_now()};
     CO_TRY_VOID(co_await context_.service.propose(command));
   }
-  CO_TRY_VOID(co_await host_.run(step));
+  const auto first = co_await ports::first_of(host_.run(step), cancellation(step));
+  if (first.index() != 0) co_return core::fail(core::Errc::fenced, "the step was cancelled");
+  CO_TRY_VOID(std::get<0>(first));
+  if (step.kind == CephStepKind::update_files) machine_.has_current_files = true;
+  if (step.kind == CephStepKind::update_settings) machine_.applied_settings = step.settings;
   if (step.kind < CephStepKind::finish) context_.log_line("storage step done: " + describe(step));
   set_problem("");
   co_return co_await record(step);

@@ -28,11 +28,15 @@ class StorageKeeper {
   ports::Task<core::Result<void>> check_device(container::CephDisk disk);
   ports::Task<core::Result<std::string>> fetch_keyring(container::StatePtr view);
   ports::Task<core::Result<void>> record(container::CephStep step);
+  ports::Task<core::Result<void>> inspect_machine(std::string self);
+  ports::Task<void> cancellation(container::CephStep step);
   ports::Task<void> row_changed(core::Index version);
   void set_problem(std::string problem);
 
   const ModuleContext& context_;
   ports::CephHost& host_;
+  container::CephMachine machine_;
+  bool was_drive_open_ = false;
   std::string problem_;
   std::optional<container::Words> unconfirmed_warnings_;  // Of the previous pass.
 };

@@ -7,6 +7,7 @@
 #include "base/ports/concurrency.h"
 #include "containers/model/storage/ceph_health.h"
 #include "containers/service/api/names.h"
+#include "containers/service/modules/storage/client_evictor.h"
 #include "containers/service/task_group.h"
 
 namespace drivers {
@@ -21,13 +22,50 @@ core::Result<std::string> encoded_reply(const core::Result<Reply>& reply) {
   return reply.map([](const Reply& value) { return core::encoded(value); });
 }
 
+container::CephReport as_in_release_0_4(container::CephReport report) {
+  report.checks.clear();
+  report.inconsistent.clear();
+  report.reconnect_timeout_sec.reset();
+  return report;
+}
+
 }  // namespace
 
-StorageModule::StorageModule(ModuleContext context, std::unique_ptr<ports::CephHost> host)
-    : context_(std::move(context)), host_(std::move(host)) {
+StorageModule::StorageModule(ModuleContext context, std::unique_ptr<ports::CephHost> host,
+                             std::function<bool()> is_stalled)
+    : context_(std::move(context)), host_(std::move(host)), is_stalled_(std::move(is_stalled)) {
   context_.requests.handle(NodeRequest::storage, [this](core::NodeId, std::string body) {
     return serve(std::move(body));
   });
+}
+
+ports::Task<void> StorageModule::run() {
+  return ports::both_of(keeper_.run(), evict_failed_clients(context_, *host_, is_stalled_));
+}
+
+ports::Task<core::Result<container::CephChange>> StorageModule::wipe(StorageCall call) {
+  const container::InventoryRequest lookup{.device = call.wipe.device};
+  CO_TRY(const container::HostInventory inventory, co_await host_->inventory(lookup));
+  const container::LabelledDisk& label = inventory.requested;
+  container::SurveyRequest request;
+  request.devices.push_back(label.name.empty() ? call.wipe.device : label.name);
+  CO_TRY(const container::HostSurvey survey, co_await host_->survey(request));
+  container::WipeFacts facts{survey.setup, label, survey.devices.at(request.devices[0]), {}};
+  // With the fsid, Ceph has usually been stopped.
+  if (survey.setup.has_keys && call.wipe.fsid.empty() && !label.uuid.empty()) {
+    const auto report = co_await host_->report(container::ReportScope::maps);
+    if (report) facts.report = *report;
+  }
+  const container::StatePtr view = context_.service.view();
+  const std::string self = node_name(*view, context_.service.status().self);
+  CO_TRY(container::CephChange change, plan_storage_wipe(view->ceph, self, call.wipe, facts));
+  if (call.confirmed != change.plan) co_return change;
+  const container::CephStep step{
+      .kind = container::CephStep::Kind::wipe_disk,
+      .disk = {.uuid = label.uuid, .device = label.name, .path = label.name}};
+  CO_TRY_VOID(co_await host_->run(step));
+  context_.log_warning("storage step done: " + change.plan.front());
+  co_return change;
 }
 
 ports::Task<core::Result<std::string>> StorageModule::serve(std::string body) {
@@ -35,6 +73,14 @@ ports::Task<core::Result<std::string>> StorageModule::serve(std::string body) {
   CO_TRY(const StorageCall call, core::decoded<StorageCall>(body));
   if (call.kind == Kind::clock) co_return core::encoded(context_.timers.wall_now());
   if (call.kind == Kind::survey) co_return encoded_reply(co_await host_->survey(call.survey));
+  if (call.kind == Kind::inventory)
+    co_return encoded_reply(co_await host_->inventory(call.inventory));
+  if (call.kind == Kind::wipe) co_return encoded_reply(co_await wipe(call));
+  if (call.kind == Kind::protect) {
+    const container::CephStep step{.kind = container::CephStep::Kind::protect_drive};
+    CO_TRY_VOID(co_await host_->run(step));
+    co_return core::encoded(true);
+  }
   CO_TRY(const container::CephSetup setup, co_await host_->setup());
   if (call.kind == Kind::progress) {
     co_return core::encoded(StorageProgress{setup, keeper_.problem()});
@@ -43,7 +89,10 @@ ports::Task<core::Result<std::string>> StorageModule::serve(std::string body) {
   if (!setup.has_keys || setup.fsid != context_.service.view()->ceph.fsid) {
     co_return core::fail(core::Errc::not_found, "the node does not have Ceph's keys");
   }
-  if (call.kind == Kind::report) co_return encoded_reply(co_await host_->report());
+  if (call.kind == Kind::report || call.kind == Kind::full_report) {
+    CO_TRY(const auto report, co_await host_->report(container::ReportScope::all));
+    co_return core::encoded(call.kind == Kind::report ? as_in_release_0_4(report) : report);
+  }
   if (call.kind == Kind::keyring) co_return encoded_reply(co_await host_->admin_keyring());
   if (call.kind == Kind::bucket)
     co_return encoded_reply(co_await host_->create_bucket(call.bucket));
@@ -51,7 +100,7 @@ ports::Task<core::Result<std::string>> StorageModule::serve(std::string body) {
 }
 
 ports::Task<core::Result<container::CephReport>> StorageModule::ask_ceph() {
-  const StorageCall call{.kind = StorageCall::Kind::report};
+  const StorageCall call{.kind = StorageCall::Kind::full_report};
   const core::NodeId self = context_.service.status().self;
   auto own = co_await call_storage<container::CephReport>(context_, self, call);
   const container::StatePtr view = context_.service.view();
@@ -87,6 +136,19 @@ ports::Task<StorageModule::Progress> StorageModule::progress() {
   co_return nodes;
 }
 
+ports::Task<StorageModule::Inventories> StorageModule::inventories() {
+  const container::StatePtr view = context_.service.view();
+  const std::string call = core::encoded(StorageCall{.kind = StorageCall::Kind::inventory});
+  const NodeResponses responses = co_await poll_nodes(context_, member_ids(*view),
+                                                      NodeRequest::storage, call, kProgressTimeout);
+  Inventories nodes;
+  for (const auto& [id, response] : responses) {
+    const auto found = core::decoded<container::HostInventory>(response.value_or(""));
+    if (found) nodes[node_name(*view, id)] = *found;
+  }
+  co_return nodes;
+}
+
 ports::Task<core::Result<container::HostSurvey>> StorageModule::survey_node(
     core::NodeId node, container::SurveyRequest request) {
   const StorageCall clock{.kind = StorageCall::Kind::clock};
@@ -96,11 +158,16 @@ ports::Task<core::Result<container::HostSurvey>> StorageModule::survey_node(
   const StorageCall call{.kind = StorageCall::Kind::survey, .survey = std::move(request)};
   CO_TRY(auto found, co_await call_storage<container::HostSurvey>(context_, node, call));
   found.clock_offset_ms = theirs - std::clamp(theirs, before, after);
+  const StorageCall labels{.kind = StorageCall::Kind::inventory,
+                           .inventory = {.checks_clients = true}};
+  const auto inventory =
+      co_await call_storage<container::HostInventory>(context_, node, labels, 3 * kProgressTimeout);
+  if (inventory) found.inventory = *inventory;
   co_return found;
 }
 
 ports::Task<core::Result<container::HostSurveys>> StorageModule::survey(
-    std::vector<container::NewDisk> disks) {
+    std::vector<container::NewDisk> disks, container::Words others) {
   const container::StatePtr view = context_.service.view();
   const Progress nodes = co_await progress();
   std::map<std::string, container::SurveyRequest> requests;
@@ -111,6 +178,7 @@ ports::Task<core::Result<container::HostSurveys>> StorageModule::survey(
   }
   for (const auto& [name, node] : nodes) {
     const bool is_host = requests.contains(name) || view->ceph.members.contains(name);
+    if (node && std::ranges::count(others, name) != 0) requests.try_emplace(name);
     if (node && is_host) addresses.insert(node->setup.address);
   }
   TaskGroup<std::string, core::Result<container::HostSurvey>> group(context_.logic);
@@ -121,6 +189,7 @@ ports::Task<core::Result<container::HostSurveys>> StorageModule::survey(
   const auto results = co_await group.results();
   container::HostSurveys surveys;
   for (const auto& [name, result] : results) {
+    if (!result && requests.at(name).devices.empty()) continue;
     if (!result) {
       co_return core::fail(core::Errc::conflict,
                            fmt::format("cannot inspect node {}: {}", name, result.error().context));
@@ -152,7 +221,12 @@ std::vector<Sample> StorageModule::samples() const {
       health.condition == CephCondition::healthy);
   add("available", "1 if all data is known to be readable and writable, otherwise 0",
       health.condition <= CephCondition::degraded);
+  if (*report_)
+    add("ceph_errors", "Errors that Ceph reports, whether or not they affect the data",
+        health.errors.size());
   if (!health.copies) return samples;
+  add("inconsistent_groups", "Placement groups that have a corrupt copy",
+      (*report_)->inconsistent.size());
   add("copies", "Current copies of the data that has the fewest", *health.copies);
   add("rebuilt_ratio", "Progress of a rebuild; 1 if there is none",
       health.rebuilt_percent.value_or(100) / 100.0);

@@ -16,9 +16,11 @@ namespace drivers {
 /// The storage on the nodes' own disks: its keeper, its requests between nodes, and its metrics.
 class StorageModule final : public Module {
  public:
-  StorageModule(ModuleContext context, std::unique_ptr<ports::CephHost> host);
+  /// `is_stalled` returns whether this node's mount of the storage hangs.
+  StorageModule(ModuleContext context, std::unique_ptr<ports::CephHost> host,
+                std::function<bool()> is_stalled);
 
-  ports::Task<void> run() override { return keeper_.run(); }
+  ports::Task<void> run() override;
   /// Starts a report if the last one is old, but does not wait for it: Ceph may hang.
   ports::Task<void> refresh_samples() override;
   std::vector<Sample> samples() const override;
@@ -31,20 +33,27 @@ class StorageModule final : public Module {
   using Progress = std::map<std::string, core::Result<StorageProgress>>;
   ports::Task<Progress> progress();
 
-  /// Inspects the nodes of `disks`.
-  ports::Task<core::Result<container::HostSurveys>> survey(std::vector<container::NewDisk> disks);
+  /// By node name, of the nodes that respond.
+  using Inventories = std::map<std::string, container::HostInventory>;
+  ports::Task<Inventories> inventories();
+
+  /// Inspects the nodes of `disks`, and those of the `others` that respond.
+  ports::Task<core::Result<container::HostSurveys>> survey(std::vector<container::NewDisk> disks,
+                                                           container::Words others);
 
   const ModuleContext& context() const { return context_; }
 
  private:
   ports::Task<core::Result<std::string>> serve(std::string body);
   ports::Task<core::Result<container::CephReport>> ask_ceph();
+  ports::Task<core::Result<container::CephChange>> wipe(StorageCall call);
   ports::Task<void> update_report();
   ports::Task<core::Result<container::HostSurvey>> survey_node(core::NodeId node,
                                                                container::SurveyRequest request);
 
   const ModuleContext context_;
   const std::unique_ptr<ports::CephHost> host_;
+  const std::function<bool()> is_stalled_;
   StorageKeeper keeper_{context_, *host_};
   container::CephAnswer report_;
   core::Time reported_at_{};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/storage/ceph_health.h"
 #include "containers/model/stream_stack/stream_stack.h"
@@ -35,9 +36,7 @@ core::Result<std::string> required_text(const ApiJson& body, const char* name) {
   return std::move(*text);
 }
 
-core::Result<NewDisk> read_new_disk(const ApiJson& json) {
-  TRY(std::string node, required_text(json, "node"));
-  TRY(std::string device, required_text(json, "device"));
+core::Result<NewDisk> device_of_node(std::string node, std::string device) {
   const auto is_control = [](unsigned char c) { return c < ' '; };
   if (!device.starts_with('/') || device.size() > kMaxDevicePathBytes ||
       std::ranges::any_of(device, is_control)) {
@@ -47,6 +46,18 @@ core::Result<NewDisk> read_new_disk(const ApiJson& json) {
                                   device, node, kMaxDevicePathBytes));
   }
   return NewDisk{std::move(node), std::move(device)};
+}
+
+core::Result<NewDisk> read_new_disk(const ApiJson& json) {
+  TRY(std::string node, required_text(json, "node"));
+  TRY(std::string device, required_text(json, "device"));
+  return device_of_node(std::move(node), std::move(device));
+}
+
+/// The device that the node must resolve, unless `disk` names an OSD.
+core::Result<std::vector<NewDisk>> named_devices(const std::string& node, const std::string& disk) {
+  if (!disk.starts_with('/')) return {};
+  return device_of_node(node, disk).map([](const NewDisk& one) { return std::vector{one}; });
 }
 
 core::Result<std::vector<NewDisk>> read_new_disks(const ApiJson& body) {
@@ -87,7 +98,11 @@ ports::Task<core::Result<container::CephReport>> report_for_check(StorageModule&
 ports::Task<ChangeResult> plan_new_disks(ApiCall& call, bool is_init) {
   StorageModule& storage = *call.options.modules.storage;
   CO_TRY(const std::vector<NewDisk> disks, read_new_disks(call.body));
-  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks));
+  container::Words hosts;
+  for (const auto before = call.service.view(); const auto& [name, member] : before->ceph.members) {
+    if (member.phase != container::CephPhase::removing) hosts.push_back(name);
+  }
+  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks, hosts));
   const container::StatePtr view = call.service.view();
   if (!is_init) co_return plan_storage_add(view->ceph, disks, surveys, storage.context().random);
   if (!view->ceph.exists() && view->drive_ids.contains(container::kCephDrive) &&
@@ -105,8 +120,13 @@ ports::Task<ChangeResult> plan_disk_removal(ApiCall& call) {
   CO_TRY_VOID(check_names(call.body, {"node", "disk"}));
   CO_TRY(const std::string node, required_text(call.body, "node"));
   CO_TRY(const auto disk, text_in(call.body, "disk"));
+  CO_TRY(const auto devices, named_devices(node, disk.value_or("")));
+  const container::Words host(1, node);
+  core::Result<container::HostSurveys> surveys;
+  if (disk) surveys = co_await call.options.modules.storage->survey(devices, host);
   CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
-  co_return plan_storage_remove(call.service.view()->ceph, report, node, disk.value_or(""));
+  co_return plan_storage_remove(call.service.view()->ceph, report, node, disk.value_or(""),
+                                surveys.value_or(container::HostSurveys()));
 }
 
 ports::Task<ChangeResult> plan_disk_replacement(ApiCall& call) {
@@ -114,8 +134,9 @@ ports::Task<ChangeResult> plan_disk_replacement(ApiCall& call) {
   CO_TRY_VOID(check_names(call.body, {"node", "device", "old"}));
   CO_TRY(const NewDisk disk, read_new_disk(call.body));
   CO_TRY(const auto old, text_in(call.body, "old"));
-  const std::vector<NewDisk> disks(1, disk);
-  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks));
+  CO_TRY(auto disks, named_devices(disk.node, old.value_or("")));
+  disks.push_back(disk);
+  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks, container::Words()));
   CO_TRY(const auto report, co_await report_for_check(storage));
   co_return plan_storage_replace(call.service.view()->ceph, report, old.value_or(""), disk, surveys,
                                  storage.context().random);
@@ -141,6 +162,61 @@ ports::Task<ChangeResult> plan_ceph_restart(ApiCall& call) {
   co_return plan_storage_restart(view->ceph, report, nodes);
 }
 
+tl::unexpected<core::Error> plan_has_changed() {
+  return core::fail(Errc::conflict, "the plan has changed since it was confirmed",
+                    "nothing was changed; repeat the command to see the new plan");
+}
+
+/// The disk's node decides, and wipes the disk if its plan is `confirmed`.
+ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed) {
+  constexpr std::size_t kUuidBytes = 36;
+  CO_TRY_VOID(check_names(call.body, {"node", "device", "destroy_all_data"}));
+  CO_TRY(const std::string name, required_text(call.body, "node"));
+  CO_TRY(const std::string device, required_text(call.body, "device"));
+  CO_TRY(const auto fsid, text_in(call.body, "destroy_all_data"));
+  const bool is_uuid = device.size() == kUuidBytes &&
+                       device.find_first_not_of("0123456789abcdef-") == std::string::npos;
+  if (!is_uuid) CO_TRY_VOID(device_of_node(name, device));
+  CO_TRY(const core::NodeId node, existing_node(*call.service.view(), name));
+  if (call.service.view()->nodes.at(node).facts.newest_format <=
+      container::feature::kOwnStorage.level) {
+    co_return core::fail(Errc::conflict, fmt::format("node {} runs an earlier release", name),
+                         "upgrade it first");
+  }
+  const StorageCall request{
+      .kind = StorageCall::Kind::wipe, .wipe = {device, fsid.value_or("")}, .confirmed = confirmed};
+  auto change =
+      co_await call_storage<CephChange>(call.options.modules.storage->context(), node, request);
+  if (change && !confirmed.empty() && change->plan != confirmed) co_return plan_has_changed();
+  co_return change;
+}
+
+/// Closes the drive on the nodes that the `confirmed` plan has.
+ports::Task<ChangeResult> request_protection(ApiCall& call, container::Words confirmed) {
+  CO_TRY_VOID(check_names(call.body, {}));
+  StorageModule& storage = *call.options.modules.storage;
+  const auto inventories = co_await storage.inventories();
+  const container::StatePtr view = call.service.view();
+  const StorageCall request{.kind = StorageCall::Kind::protect};
+  CephChange change;
+  container::Words problems;
+  for (const auto& entry : view->nodes) {
+    const std::string& name = entry.second.name;
+    if (!inventories.contains(name)) {
+      change.warnings.push_back(fmt::format(
+          "node {} does not respond or runs an earlier release; repeat the command later", name));
+    } else if (inventories.at(name).is_drive_open) {
+      change.plan.push_back(fmt::format(
+          "node {}: close /mnt/clouduler, with all drives in it, to all users but root", name));
+      if (std::ranges::count(confirmed, change.plan.back()) == 0) continue;
+      const auto done = co_await call_storage<bool>(storage.context(), entry.first, request);
+      if (!done) problems.push_back(fmt::format("node {}: {}", name, done.error().context));
+    }
+  }
+  if (problems.empty()) co_return change;
+  co_return core::fail(Errc::conflict, fmt::to_string(fmt::join(problems, "; ")));
+}
+
 ChangeResult plan_forgetting(const container::CephRow& row) {
   CephChange change;
   change.row.version = row.version;
@@ -156,6 +232,8 @@ ports::Task<ChangeResult> plan_storage_change(ApiCall& call, StorageChange chang
     case StorageChange::add: return plan_new_disks(call, false);
     case StorageChange::remove: return plan_disk_removal(call);
     case StorageChange::replace: return plan_disk_replacement(call);
+    case StorageChange::wipe: return request_wipe(call, {});
+    case StorageChange::protect: return request_protection(call, {});
     default: return plan_ceph_restart(call);
   }
 }
@@ -163,7 +241,9 @@ ports::Task<ChangeResult> plan_storage_change(ApiCall& call, StorageChange chang
 ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
   const container::StatePtr view = call.service.view();
   CO_TRY_VOID(view->cluster.require(container::feature::kOwnStorage));
-  if (kind != StorageChange::init && !view->ceph.exists()) co_return no_storage();
+  const bool needs_row =
+      kind != StorageChange::init && kind != StorageChange::wipe && kind != StorageChange::protect;
+  if (needs_row && !view->ceph.exists()) co_return no_storage();
   const ApiJson confirmed = call.body.value("plan", ApiJson());
   if (!confirmed.is_null() && !is_text_list(confirmed)) {
     co_return core::fail(Errc::invalid, "'plan' must be the list that a dry run has returned");
@@ -177,12 +257,15 @@ ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
   }
   if (!change) co_return tl::unexpected(change.error());
   if (!is_dry && !change->plan.empty()) {
-    if (!confirmed.is_null() && confirmed != change->plan) {
-      co_return core::fail(Errc::conflict, "the plan has changed since it was confirmed",
-                           "nothing was changed; repeat the command to see the new plan");
-    }
+    if (!confirmed.is_null() && confirmed != change->plan) co_return plan_has_changed();
     const container::SetCeph command{change->row, change->event, call.timers.wall_now()};
-    CO_TRY_VOID(co_await call.propose(command, "the storage"));
+    if (kind == StorageChange::wipe) {
+      CO_TRY_VOID(co_await request_wipe(call, change->plan));
+    } else if (kind == StorageChange::protect) {
+      CO_TRY_VOID(co_await request_protection(call, change->plan));
+    } else {
+      CO_TRY_VOID(co_await call.propose(command, "the storage"));
+    }
   }
   co_return ApiJson{{"plan", change->plan}, {"warnings", change->warnings}};
 }
@@ -256,6 +339,21 @@ ports::Task<core::Result<std::string>> check_storage_without(ApiCall& call, std:
       "the disks of node {0} are still part of the storage; run `clouduler storage remove {0}` "
       "unless the machine joins again",
       node);
+}
+
+ports::Task<std::string> storage_drain_warning(ApiCall& call, std::string node) {
+  constexpr core::Time kDrainCheckTimeout = std::chrono::seconds(5);
+  if (!call.service.view()->ceph.members.contains(node)) co_return std::string();
+  const auto first =
+      co_await ports::first_of(call.options.modules.storage->report(),
+                               call.timers.sleep_until(call.timers.now() + kDrainCheckTimeout));
+  const bool has_report = first.index() == 0 && std::get<0>(first);
+  const std::string why =
+      has_report ? why_host_is_needed(*std::get<0>(first), node) : "Ceph does not respond";
+  if (why.empty()) co_return std::string();
+  co_return fmt::format(
+      "do not shut down or reboot node {} until `clouduler storage status` is healthy: {}", node,
+      why);
 }
 
 }  // namespace drivers

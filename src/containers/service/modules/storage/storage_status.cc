@@ -4,7 +4,10 @@
 
 #include <algorithm>
 
+#include "base/ports/concurrency.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/disk_names.h"
+#include "containers/model/storage/host_checks.h"
 #include "containers/service/modules/storage/storage_module.h"
 
 namespace drivers {
@@ -24,17 +27,34 @@ const char* part_state(CephPhase phase, const CephReport* report, bool is_up) {
   return is_up ? "up" : "down";
 }
 
-ApiJson ceph_disk_json(const container::CephDisk& disk, const CephReport* report) {
+/// A name from the setup is shown only if it cannot mean another disk now.
+ApiJson ceph_disk_json(const container::CephDisk& disk, const CephReport* report,
+                       const container::LabelledDisk& found) {
+  const bool is_found = !found.uuid.empty();
+  const bool keeps_name = container::is_stable_name(disk.device)
+                              ? !is_found || found.path == disk.path
+                              : !is_found && disk.phase == CephPhase::adding;
+  const std::string& path = is_found ? found.path : disk.path;
+  const auto text_or_null = [](const std::string& text) {
+    return text.empty() ? ApiJson() : ApiJson(text);
+  };
   const container::CephOsd* osd = report ? find_osd(*report, disk.uuid) : nullptr;
   const bool has_size = osd != nullptr && osd->total_bytes != 0;
-  return {{"device", disk.device},
+  return {{"device", keeps_name ? disk.device : found.name},
           {"osd", osd ? ApiJson(fmt::format("osd.{}", osd->id)) : ApiJson()},
           {"state", part_state(disk.phase, report, osd != nullptr && osd->is_up)},
           {"total_bytes", has_size ? ApiJson(osd->total_bytes) : ApiJson()},
-          {"used_bytes", has_size ? ApiJson(osd->used_bytes) : ApiJson()}};
+          {"used_bytes", has_size ? ApiJson(osd->used_bytes) : ApiJson()},
+          {"kernel_name", text_or_null(found.name)},
+          {"path",
+           text_or_null(container::is_stable_name(path) || (is_found && path != found.name) ? path
+                                                                                            : "")},
+          {"serial", text_or_null(found.serial)},
+          {"uuid", disk.uuid}};
 }
 
-ApiJson ceph_hosts_json(const container::CephRow& row, const CephReport* report) {
+ApiJson ceph_hosts_json(const container::CephRow& row, const CephReport* report,
+                        StorageModule::Inventories inventories) {
   ApiJson hosts = ApiJson::array();
   for (const auto& [node, member] : row.members) {
     const std::string name = container::ceph_name(node);
@@ -45,7 +65,8 @@ ApiJson ceph_hosts_json(const container::CephRow& row, const CephReport* report)
       server = report->active_metadata_server == name ? "active" : stands_by ? "standby" : "down";
     }
     ApiJson disks = ApiJson::array();
-    for (const auto& disk : member.disks) disks.push_back(ceph_disk_json(disk, report));
+    for (const auto& disk : member.disks)
+      disks.push_back(ceph_disk_json(disk, report, inventories[node].disks[disk.uuid]));
     hosts.push_back({{"node", node},
                      {"address", member.address},
                      {"monitor", part_state(member.phase, report, is_in_quorum)},
@@ -56,7 +77,8 @@ ApiJson ceph_hosts_json(const container::CephRow& row, const CephReport* report)
 }
 
 ApiJson storage_json(const container::State& state, const core::Result<CephReport>& answer,
-                     const StorageModule::Progress& nodes) {
+                     const StorageModule::Progress& nodes,
+                     const StorageModule::Inventories& inventories) {
   const container::CephRow& row = state.ceph;
   const CephReport* report = answer ? &*answer : nullptr;
   container::CephHealth health = assess(row, report);
@@ -66,6 +88,11 @@ ApiJson storage_json(const container::State& state, const core::Result<CephRepor
   }
   const bool is_ready = row.stage == container::CephStage::ready;
   if (!answer && is_ready) health.warnings.push_back(answer.error().context);
+  container::Words open;
+  for (const auto& [name, inventory] : inventories) {
+    if (inventory.is_drive_open) open.push_back(name);
+  }
+  if (!open.empty()) health.warnings.push_back(container::open_drive_warning(open));
   ApiJson problems = ApiJson::array();
   for (const auto& [name, node] : nodes) {
     if (node && !node->problem.empty()) {
@@ -83,11 +110,12 @@ ApiJson storage_json(const container::State& state, const core::Result<CephRepor
           {"total_bytes", has_size ? ApiJson(health.capacity_bytes) : ApiJson()},
           {"used_bytes", has_size ? ApiJson(health.used_bytes) : ApiJson()},
           {"gateways", row.gateways == container::CephGateways::on},
-          {"hosts", ceph_hosts_json(row, report)},
+          {"hosts", ceph_hosts_json(row, report, inventories)},
           {"pending", pending_ceph_work(state, report)},
           {"problems", std::move(problems)},
           {"warnings", health.warnings},
-          {"ceph_health", report ? report->health : container::Words()}};
+          {"ceph_health", report ? report->health : container::Words()},
+          {"ceph_errors", health.errors}};
 }
 
 }  // namespace
@@ -99,8 +127,12 @@ ApiTask show_storage(ApiCall& call) {
   // Reports would only slow the setup down until there is a file system to report on.
   core::Result<CephReport> report = core::fail(core::Errc::unavailable, "Ceph is starting");
   if (view->ceph.stage >= container::CephStage::has_file_system) report = co_await storage.report();
-  const StorageModule::Progress nodes = co_await storage.progress();
-  co_return storage_json(*view, report, nodes);
+  std::optional<StorageModule::Progress> nodes;
+  std::optional<StorageModule::Inventories> inventories;
+  co_await ports::both_of(ports::store_result(storage.progress(), nodes),
+                          ports::store_result(storage.inventories(), inventories));
+  co_return storage_json(*view, report, nodes.value_or(StorageModule::Progress()),
+                         inventories.value_or(StorageModule::Inventories()));
 }
 
 }  // namespace drivers

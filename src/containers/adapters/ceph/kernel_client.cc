@@ -1,0 +1,62 @@
+#include "containers/adapters/ceph/kernel_client.h"
+
+#include <filesystem>
+#include <sstream>
+
+#include "base/adapters/files/whole_file.h"
+#include "base/adapters/process/process.h"
+#include "containers/adapters/ceph/ceph_blocklist.h"
+#include "containers/adapters/ceph/ceph_client.h"
+#include "containers/adapters/ceph/port_checks.h"
+
+namespace adapters {
+namespace {
+
+constexpr core::Time kModeQueryTimeout = std::chrono::seconds(15);
+/// Allows for one lost packet.
+constexpr core::Time kMonitorConnectTimeout = std::chrono::milliseconds(1200);
+constexpr core::Time kSocketAbortTimeout = std::chrono::seconds(2);
+
+}  // namespace
+
+core::Result<std::string> kernel_connection_mode(const CephOptions& options) {
+  const std::string name = "client." + options.user;
+  TRY(const ProgramResult local, run_program({"ceph-conf", "--conf", options.config, "--name", name,
+                                              "--lookup", "ms_client_mode"},
+                                             tool_options(kModeQueryTimeout)));
+  if (local.end != ProgramResult::End::exit) return tl::unexpected(local.error());
+  std::string modes = local.output;
+  if (!local.succeeded()) {
+    const auto central =
+        ceph_access(options).run({"config", "get", name, "ms_client_mode"}, kModeQueryTimeout);
+    // `invalid`: the user's caps do not allow the query.
+    if (!central && central.error().code != core::Errc::invalid) return central;
+    modes = central.value_or("crc");
+  }
+  if (modes.find("crc") == std::string::npos) return "secure";
+  return modes.starts_with("secure") ? "prefer-secure" : "prefer-crc";
+}
+
+std::vector<std::string> parse_kernel_monitors(const std::string& text) {
+  // epoch 3
+  //     mon0    (2)10.0.0.1:3300
+  std::vector<std::string> monitors;
+  std::istringstream words(text);
+  for (std::string name, address; words >> name >> address;) {
+    if (name.starts_with("mon")) monitors.push_back(without_address_type(address));
+  }
+  return monitors;
+}
+
+void leave_dead_monitors(const std::string& status_file) {
+  const auto map = read_file(std::filesystem::path(status_file).replace_filename("monmap"));
+  const auto monitors = parse_kernel_monitors(map.value_or(std::nullopt).value_or(""));
+  const auto dead = unreachable_endpoints(monitors, kMonitorConnectTimeout);
+  if (dead.size() == monitors.size()) return;
+  for (const std::string& monitor : dead) {
+    (void)run_program({"ss", "--kill", "--tcp", "--numeric", "dst", monitor},
+                      tool_options(kSocketAbortTimeout));
+  }
+}
+
+}  // namespace adapters
