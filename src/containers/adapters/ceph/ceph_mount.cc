@@ -84,7 +84,8 @@ tl::unexpected<core::Error> mount_call_failure(const char* action, const std::st
 core::Result<void> detach_clients(const std::string& path) {
   const std::vector<MountEntry> mounts = mounts_at(path);
   TRY_VOID(refuse_foreign(mounts));
-  for (std::size_t i = 1; i < mounts.size(); ++i) {
+  for (std::size_t above = mounts.size(); above > 1; --above) {
+    if (mounts[above - 1].type == "ceph") submit_dirty_pages(path);
     if (::umount2(path.c_str(), MNT_FORCE | MNT_DETACH | UMOUNT_NOFOLLOW) != 0) {
       return mount_call_failure("unmount", path);
     }

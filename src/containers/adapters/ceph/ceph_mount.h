@@ -36,7 +36,7 @@ core::Result<bool> check_ceph_mount_point(const std::string& path);
 core::Result<void> mount_ceph(const CephOptions& options, const std::string& path,
                               const std::string& record_file);
 
-/// Discards cached writes, and needs no connection to Ceph.
+/// May discard cached writes, and needs no connection to Ceph.
 core::Result<void> unmount_ceph(const std::string& record_file);
 
 /// Flushes and unmounts, so that other clients need not wait for this one's session to time out.

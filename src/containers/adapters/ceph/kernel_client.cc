@@ -1,8 +1,15 @@
 #include "containers/adapters/ceph/kernel_client.h"
 
-#include <filesystem>
-#include <sstream>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/mount.h>
 
+#include <filesystem>
+#include <future>
+#include <sstream>
+#include <thread>
+
+#include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/process/process.h"
 #include "containers/adapters/ceph/ceph_blocklist.h"
@@ -16,6 +23,8 @@ constexpr core::Time kModeQueryTimeout = std::chrono::seconds(15);
 /// Allows for one lost packet.
 constexpr core::Time kMonitorConnectTimeout = std::chrono::milliseconds(1200);
 constexpr core::Time kSocketAbortTimeout = std::chrono::seconds(2);
+/// The submission waits for no response, so it takes about a second for a gigabyte.
+constexpr core::Time kPageSubmissionTimeout = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -57,6 +66,21 @@ void leave_dead_monitors(const std::string& status_file) {
     (void)run_program({"ss", "--kill", "--tcp", "--numeric", "dst", monitor},
                       tool_options(kSocketAbortTimeout));
   }
+}
+
+void submit_dirty_pages(const std::string& mount_point) {
+  // An evicted client cannot open a directory for syncfs(), but a remount also syncs. With the
+  // descriptor, a late thread cannot remount the file system below this one.
+  File mount = File::open(mount_point, O_PATH | O_NOFOLLOW);
+  if (!mount) return;
+  std::packaged_task remount([mount = std::move(mount)]() mutable {
+    const std::string path = fmt::format("/proc/self/fd/{}", mount.fd());
+    ::mount(nullptr, path.c_str(), nullptr, MS_REMOUNT, nullptr);
+    mount.close();
+  });
+  const auto done = remount.get_future();
+  std::thread(std::move(remount)).detach();  // The forced unmount ends its wait for Ceph.
+  done.wait_for(kPageSubmissionTimeout);
 }
 
 }  // namespace adapters

@@ -7,7 +7,7 @@
 #include "containers/adapters/ceph/ceph_options.h"
 
 // The kernel's CephFS client reads none of Ceph's options. These functions make up for two of them,
-// and block.
+// and for a defect. They block.
 
 namespace adapters {
 
@@ -22,5 +22,10 @@ std::vector<std::string> parse_kernel_monitors(const std::string& text);
 /// fails. This aborts the machine's connections to the client's unreachable monitors. It has no
 /// effect without the program `ss` and CONFIG_INET_DIAG_DESTROY.
 void leave_dead_monitors(const std::string& status_file);
+
+/// Call this before a forced unmount. If the client has lost its session, Linux 6.12 keeps the
+/// dirty pages through that unmount and crashes, and every later sync() hangs. Pages that were
+/// submitted to Ceph are released, whether they are rejected or get no response. This is no flush.
+void submit_dirty_pages(const std::string& mount_point);
 
 }  // namespace adapters

@@ -1,4 +1,5 @@
 """A node with its own kernel, systemd and disks."""
+import re
 import time
 
 import pytest
@@ -21,7 +22,9 @@ def shared_lab(tmp_path_factory):
 @pytest.fixture
 def lab(shared_lab):
     shared_lab.reset()
-    return shared_lab
+    start = shared_lab.guest.console.stat().st_size
+    yield shared_lab
+    assert not re.search(rb"kernel BUG|Oops:|Busy inodes", shared_lab.guest.console.read_bytes()[start:]), shared_lab.guest.console
 
 
 class Writer:
@@ -34,7 +37,7 @@ class Writer:
         lab.deploy(writer=shell_service(script, f"drive:ceph/{folder}:/data", on="guest" if pinned else None))
         if self.node() != "guest":
             lab.admin.sh(f"clouduler instance move {STACK}.writer.1 --to guest --wait")
-        self.inode = int(lab.exec("writer", "stat -c %i /data/file"))
+        self.inode = int(lab.wait("the file", lambda: lab.exec("writer", "stat -c %i /data/file")))
 
     def node(self):
         return self.lab.admin.json(f"stack ps {STACK}")["instances"][0]["node"]
@@ -97,6 +100,17 @@ def test_a_fenced_machine_sends_no_late_write(lab):
     lab.recover()
     lab.guest.sh("sync")
     assert writer.stored() == lab.guest.sh(f"cat {writer.file}") == "from the new writer\n"
+
+
+def test_an_evicted_mount_with_unsynced_writes_is_replaced(lab):
+    writer = Writer(lab)
+    writer.write_unsynced()
+    lab.exec("writer", "dd if=/dev/zero of=/data/large bs=1M count=64")
+    session, = (one for one in lab.admin.ceph("tell mds.0 client ls") if lab.guest.address in one["inst"])
+    lab.admin.sh(f"ceph tell mds.0 client evict id={session['id']}")
+    lab.wait("a new mount", lambda: lab.guest.sh(f"cat {writer.file}") == "synced\n")
+    lab.guest.sh("sync")
+    assert writer.read_after_recovery() == "synced\n"
 
 
 def test_the_watchdog_resets_a_machine_whose_guard_is_stopped(lab):

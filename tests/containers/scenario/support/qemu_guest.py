@@ -69,7 +69,14 @@ class Guest:
             with contextlib.suppress(OSError):
                 return self.sh("echo up")
         wait_for("the guest's shell", responds, TIMEOUT_SEC)
+        self._set_clock()
         self.sh("mount -t debugfs debugfs /sys/kernel/debug" if self.light else "systemctl start multi-user.target")
+
+    def _set_clock(self):
+        """The hardware clock has only whole seconds, and `storage add` refuses a host whose clock is that far off."""
+        own_time = float(self.sh("echo $EPOCHREALTIME"))
+        behind = time.time() - own_time
+        self.sh(f"python3 -Sc 'import time; time.clock_settime(time.CLOCK_REALTIME, time.time() + {behind})'")
 
     @property
     def is_on(self):
