@@ -156,7 +156,8 @@ void SimCeph::restart(const CephStep& step, bool is_last) {
 core::Result<void> SimCeph::apply(const std::string& node, const CephStep& step, bool is_last) {
   using Kind = CephStep::Kind;
   container::CephSetup& setup = machines.at(node).setup;
-  if (step.kind > Kind::install_keys && step.kind < Kind::finish) TRY_VOID(report());
+  const bool is_local = step.kind >= Kind::update_files && step.kind <= Kind::protect_drive;
+  if (step.kind > Kind::install_keys && step.kind < Kind::finish && !is_local) TRY_VOID(report());
   if (step.kind == Kind::add_disk) add_disk(node, step.disk, is_last);
   if (step.kind == Kind::restart) restart(step, is_last);
   if (step.kind == Kind::found && !is_last && setup.monitor.empty() && !monitors_.empty()) {

@@ -170,14 +170,6 @@ const HostSurvey* survey_of(const HostSurveys& surveys, const std::string& node)
   return surveys.contains(node) ? &surveys.at(node) : nullptr;
 }
 
-/// With the disk's current name, if its node has reported one.
-std::string disk_in_plan(const CephReport& report, const CephDisk& disk, const HostSurvey* survey) {
-  std::string name = disk_name(&report, disk);
-  if (survey == nullptr || !survey->inventory || !survey->inventory->disks.contains(disk.uuid))
-    return name;
-  return fmt::format("{} ({})", name, describe(survey->inventory->disks.at(disk.uuid)));
-}
-
 OsdIds leaving_osds(const CephRow& row, const CephReport& report) {
   OsdIds ids;
   for (const auto& [node, member] : row.members) {
@@ -223,6 +215,15 @@ std::size_t count_lasting_hosts(const CephRow& row) {
   }));
 }
 
+std::size_t count_working_hosts(const CephRow& row, const CephReport& report) {
+  const auto works = [&report](const CephDisk& disk) {
+    return disk.phase == CephPhase::adding || (is_lasting(disk) && is_up(report, disk));
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(row.members, [&](const auto& member) {
+    return std::ranges::any_of(member.second.disks, works);
+  }));
+}
+
 core::Result<CephChange> plan_storage_init(const CephRow& row, const std::vector<NewDisk>& disks,
                                            const HostSurveys& surveys, core::Random& random) {
   if (row.exists()) {
@@ -263,9 +264,11 @@ core::Result<CephChange> plan_storage_remove(const CephRow& row, const CephRepor
   CephChange change{.row = row};
   TRY(CephMember* const member, find_member(change.row, node));
   std::string name;
+  bool is_working = false;
   if (!disk.empty()) {
     TRY(CephDisk* const found, select_disk(*member, report, node, disk, survey_of(surveys, node)));
-    name = disk_in_plan(report, *found, survey_of(surveys, node));
+    name = describe(report, *found, survey_of(surveys, node));
+    is_working = is_up(report, *found);
     found->phase = CephPhase::removing;
   }
   const bool keeps_host = !disk.empty() && std::ranges::any_of(member->disks, is_lasting);
@@ -282,6 +285,13 @@ core::Result<CephChange> plan_storage_remove(const CephRow& row, const CephRepor
         "cannot remove {}: two hosts must remain; add another with `clouduler storage add`", what));
   }
   TRY_VOID(check_removal(row, change.row, report, what));
+  if (keeps_host && is_working && hosts >= kCephCopies &&
+      count_working_hosts(change.row, report) < kCephCopies) {
+    return refuse_change(fmt::format(
+        "cannot remove {} now: fewer than three hosts would have a working disk for its data; "
+        "first replace the disks that `clouduler storage status` shows as down",
+        what));
+  }
   if (const std::string why = why_monitor_stays(report, node); !keeps_host && !why.empty()) {
     return refuse_change(fmt::format(
         "cannot remove {} now: {}; first remove or repair the hosts that are down", what, why));
@@ -309,18 +319,28 @@ core::Result<CephChange> plan_storage_replace(const CephRow& row, const CephRepo
   CephRow without = row;
   TRY(CephMember* const member, find_member(without, disk.node));
   const DeviceFacts& facts = surveys.at(disk.node).devices.at(disk.device);
-  const bool is_repeated = std::ranges::any_of(member->disks, [&](const CephDisk& one) {
+  const auto same = std::ranges::find_if(member->disks, [&](const CephDisk& one) {
     return is_lasting(one) &&
-           (one.phase == CephPhase::adding ? one.path == facts.path
-                                           : one.uuid == facts.osd_uuid && is_up(report, one));
+           (one.phase == CephPhase::adding ? one.path == facts.path : one.uuid == facts.osd_uuid);
   });
-  if (is_repeated && (old_disk.empty() || !std::ranges::all_of(member->disks, is_lasting))) {
-    return CephChange{.row = row};
+  if (same != member->disks.end()) {
+    const auto has_failed = [&report](const CephDisk& one) {
+      return one.phase == CephPhase::active && !is_up(report, one);
+    };
+    // A repeated command follows the work of the first, or finds that work done.
+    const bool is_repeated = old_disk.empty() ? std::ranges::none_of(member->disks, has_failed)
+                                              : !std::ranges::all_of(member->disks, is_lasting);
+    if (is_repeated) return CephChange{.row = row};
+    if (same->phase != CephPhase::adding) {
+      return refuse_change(
+          fmt::format("{} of node {} is already {} of the storage; name a blank device, or use "
+                      "`clouduler storage remove` to remove a disk without a replacement",
+                      disk.device, disk.node, disk_name(&report, *same)));
+    }
   }
   const HostSurvey* survey = survey_of(surveys, disk.node);
   TRY(CephDisk* const old, select_disk(*member, report, disk.node, old_disk, survey));
-  const std::string what =
-      fmt::format("{} of node {}", disk_in_plan(report, *old, survey), disk.node);
+  const std::string what = fmt::format("{} of node {}", describe(report, *old, survey), disk.node);
   old->phase = CephPhase::removing;
   // A disk that is down stays in Ceph until the data has two current copies without it.
   if (is_up(report, *old)) TRY_VOID(check_removal(row, without, report, what));

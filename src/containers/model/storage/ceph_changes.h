@@ -55,4 +55,7 @@ core::Result<CephChange> plan_storage_restart(const CephRow& row, const CephRepo
 /// The number of hosts that have a disk which is not being removed.
 std::size_t count_lasting_hosts(const CephRow& row);
 
+/// Of those, the hosts with a disk that is up or is being added.
+std::size_t count_working_hosts(const CephRow& row, const CephReport& report);
+
 }  // namespace container

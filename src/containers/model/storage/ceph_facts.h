@@ -131,9 +131,6 @@ struct CephCheck {
   bool operator==(const CephCheck&) const = default;
 };
 
-/// Our own check for `ceph osd pause`, which Ceph reports like any other flag.
-inline constexpr const char* kOsdsPaused = "OSDS_PAUSED";
-
 /// A placement group whose copies differ.
 struct InconsistentGroup {
   enum class Need : std::uint8_t {
@@ -169,6 +166,10 @@ struct CephReport {
   std::vector<CephCheck> checks;
   std::vector<InconsistentGroup> inconsistent;
   std::optional<std::uint32_t> reconnect_timeout_sec;  // Of the metadata servers.
+  // An operator's settings that Ceph reports as mere warnings, or not at all:
+  bool is_paused = false;
+  bool keeps_osds_up = false;  // The flag `nodown`: an OSD that is shown as up may be dead.
+  Words strict_pools;          // They stop when they lose any copy.
   bool operator==(const CephReport&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 13;
 };

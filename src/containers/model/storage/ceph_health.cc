@@ -23,7 +23,6 @@ constexpr std::pair<std::string_view, CephCondition> kCheckEffects[] = {
     {"MDS_DAMAGE", CephCondition::unavailable},
     {"MDS_READ_ONLY", CephCondition::unavailable},
     {"OBJECT_UNFOUND", CephCondition::unavailable},
-    {kOsdsPaused, CephCondition::unavailable},
     {"POOL_FULL", CephCondition::unavailable}};
 
 CephCondition effect_of(const CephCheck& check) {
@@ -66,6 +65,18 @@ void assess_checks(const CephReport& report, CephHealth& health) {
                     "mounts of healthy nodes; run `ceph config set mds mds_reconnect_timeout {}`",
                     *report.reconnect_timeout_sec, kSafeReconnectTimeoutSec));
   }
+}
+
+/// Names a setting with which the loss of any disk stops the storage. Empty: there is none.
+std::string failover_obstacle(const CephReport& report) {
+  if (report.keeps_osds_up) {
+    return "the flag nodown keeps Ceph from noticing a dead disk; run `ceph osd unset nodown`, or "
+           "`ceph osd unset-group nodown NAME` for an OSD or host";
+  }
+  if (report.strict_pools.empty()) return "";
+  return fmt::format(
+      "the Ceph pool {0} needs all its copies; run `ceph osd pool set {0} min_size 2`",
+      report.strict_pools.front());
 }
 
 std::size_t count_others(const Words& names, const std::string& name) {
@@ -116,9 +127,11 @@ void warn_of_failed_disks(const CephRow& row, const CephReport& report, Words& w
   for (const auto& [node, member] : row.members) {
     for (const CephDisk& disk : member.disks) {
       if (disk.phase != CephPhase::active || is_up(report, disk)) continue;
-      warnings.push_back(fmt::format(
-          "the disk {} of node {} is down; if it has failed, run `clouduler storage replace`",
-          disk_name(&report, disk), node));
+      const bool is_host_up = std::ranges::count(report.quorum, ceph_name(node)) != 0;
+      warnings.push_back(
+          fmt::format("the disk {} of node {} is down{}", disk_name(&report, disk), node,
+                      is_host_up ? "; if it has failed, run `clouduler storage replace`"
+                                 : ", as is the node's monitor; check whether the machine is on"));
     }
   }
 }
@@ -142,6 +155,10 @@ void assess_condition(const CephRow& row, const CephReport& report, CephHealth& 
   }
   const std::size_t copies = current_copies(report);
   health.copies = copies;
+  if (report.is_paused) {
+    return set(CephCondition::unavailable,
+               "nothing can be read or written until you run `ceph osd unpause`");
+  }
   if (!all_groups_are_active(report)) {
     return set(CephCondition::unavailable,
                "some data cannot be read or written until two of its disks are up and in sync");
@@ -168,6 +185,8 @@ void assess_condition(const CephRow& row, const CephReport& report, CephHealth& 
                "some data has only two current copies; it survives another failure, but the "
                "storage then stops until a second copy is back");
   }
+  if (const std::string obstacle = failover_obstacle(report); !obstacle.empty())
+    return set(CephCondition::degraded, "the storage stops if any disk fails, because " + obstacle);
   if (const std::string weakness = weakest_point(row, report); !weakness.empty()) {
     return set(CephCondition::degraded,
                "all data has three copies and survives another failure, but the storage may then "
@@ -221,6 +240,7 @@ std::size_t current_copies(const CephReport& report, const OsdIds& without) {
 
 std::string why_disks_are_needed(const CephReport& report, const OsdIds& osds) {
   if (!report.has_statistics) return "no Ceph manager responds, so the copies cannot be counted";
+  if (std::string obstacle = failover_obstacle(report); !obstacle.empty()) return obstacle;
   if (all_groups_are_active(report) && current_copies(report, osds) >= kMinCephCopies) return "";
   return std::string("some data would have fewer than two current copies") +
          (report.inconsistent.empty() ? "" : ", because corrupt copies do not count");

@@ -72,7 +72,11 @@ std::string why_osd_stays(const CephRow& row, const CephReport& report, const Ce
   const bool has_data = std::ranges::any_of(report.groups, [&](const CephGroup& group) {
     return std::ranges::count(group.acting, osd.id) != 0;
   });
-  if (must_drain(row, osd) && (osd.has_weight || has_data)) return "its data is being copied";
+  if (must_drain(row, osd) && (osd.has_weight || has_data)) {
+    return count_working_hosts(row, report) < kCephCopies
+               ? "its data can be copied only when three hosts have another working disk"
+               : "its data is being copied";
+  }
   return why_disks_are_needed(report, {osd.id});
 }
 
@@ -474,6 +478,11 @@ Words pending_ceph_work(const State& state, const CephReport* report) {
   if (!row.restarts.empty()) {
     const CephRestart& next = row.restarts.front();
     add(restart_step(next), report ? why_daemon_is_needed(*report, next.node, next.daemon) : "");
+  }
+  // The data that moves to a new disk pauses for a few seconds.
+  if (work.empty() && report != nullptr && report->has_statistics &&
+      !all_groups_are_active(*report) && std::ranges::all_of(report->osds, &CephOsd::is_up)) {
+    work.emplace_back("waiting for the disks to agree on the current state of the data");
   }
   return work;
 }

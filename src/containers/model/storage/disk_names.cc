@@ -7,10 +7,19 @@
 namespace container {
 namespace {
 
-constexpr const char* kNameAnOsd = "use a name such as osd.0 from `clouduler storage status`";
-
 bool had_name(const CephDisk& disk, const std::string& name) {
   return name == disk.device || name == disk.path;
+}
+
+/// Recommends no single disk, because the operator may know a disk by any of its earlier names.
+std::string disk_choices(const CephMember& member, const CephReport& report,
+                         const HostSurvey* survey) {
+  Words disks;
+  for (const CephDisk& disk : member.disks) {
+    disks.push_back(fmt::format("{} is {}", describe(report, disk, survey),
+                                is_up(report, disk) ? "up" : "down"));
+  }
+  return fmt::format("name the disk by its OSD: {}", fmt::join(disks, ", "));
 }
 
 }  // namespace
@@ -32,6 +41,13 @@ std::string describe(const LabelledDisk& disk) {
   return disk.name + (disk.serial.empty() ? "" : ", serial number " + disk.serial);
 }
 
+std::string describe(const CephReport& report, const CephDisk& disk, const HostSurvey* survey) {
+  std::string name = disk_name(&report, disk);
+  if (survey == nullptr || !survey->inventory || !survey->inventory->disks.contains(disk.uuid))
+    return name;
+  return fmt::format("{} ({})", name, describe(survey->inventory->disks.at(disk.uuid)));
+}
+
 core::Result<void> check_not_renamed(const CephMember& member, const CephReport* report,
                                      const std::string& name, const std::string& uuid,
                                      const std::string& remedy) {
@@ -49,14 +65,15 @@ core::Result<void> check_not_renamed(const CephMember& member, const CephReport*
 core::Result<CephDisk*> select_disk(CephMember& member, const CephReport& report,
                                     const std::string& node, const std::string& name,
                                     const HostSurvey* survey) {
-  const auto refuse = [](core::Errc code, const std::string& why) {
-    return core::fail(code, fmt::format("{}; {}", why, kNameAnOsd));
+  const std::string choices = disk_choices(member, report, survey);
+  const auto refuse = [&choices](core::Errc code, const std::string& why) {
+    return core::fail(code, fmt::format("{}; {}", why, choices));
   };
   const bool is_resolved = survey != nullptr && survey->devices.contains(name);
   const std::string label = is_resolved ? survey->devices.at(name).osd_uuid : "";
   const auto labelled = std::ranges::find(member.disks, label, &CephDisk::uuid);
   if (labelled != member.disks.end()) {
-    TRY_VOID(check_not_renamed(member, &report, name, label, kNameAnOsd));
+    TRY_VOID(check_not_renamed(member, &report, name, label, choices));
     return &*labelled;
   }
   std::vector<CephDisk*> found;
@@ -66,13 +83,11 @@ core::Result<CephDisk*> select_disk(CephMember& member, const CephReport& report
                             (member.disks.size() == 1 || !is_up(report, disk));
     if (had_name(disk, name) && has_osd && disk.phase != CephPhase::adding &&
         (!is_stable_name(name) || (is_resolved && is_up(report, disk)))) {
-      return core::fail(
+      return refuse(
           core::Errc::conflict,
-          fmt::format(
-              "{0} of node {1} was {2} at setup, but {3}; if you mean that disk, name it {2}", name,
-              node, disk_name(&report, disk),
-              is_resolved ? "does not have its label now"
-                          : "the node does not respond, so the name cannot be checked"));
+          fmt::format("{} of node {} was {} at setup, but {}", name, node, disk_name(&report, disk),
+                      is_resolved ? "does not have its label now"
+                                  : "the node does not respond, so the name cannot be checked"));
     }
     if (is_obvious || had_name(disk, name) || name == disk_name(&report, disk))
       found.push_back(&disk);

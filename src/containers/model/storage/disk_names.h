@@ -19,6 +19,9 @@ std::string disk_name(const CephReport* report, const CephDisk& disk);
 /// Such as `/dev/sdc, serial number X1`.
 std::string describe(const LabelledDisk& disk);
 
+/// The disk's OSD, with its current name if the `survey` of its node has one. That may be null.
+std::string describe(const CephReport& report, const CephDisk& disk, const HostSurvey* survey);
+
 /// Fails if the device `name`, which now has the label `uuid`, was another of the member's disks at
 /// setup. `remedy` names a safe way to select a disk.
 core::Result<void> check_not_renamed(const CephMember& member, const CephReport* report,

@@ -9,16 +9,13 @@ namespace container {
 namespace {
 
 /// Only Ceph's own map is evidence. The row lacks the disk after `storage forget` too.
-std::string why_not_released(const CephRow& row, const WipeFacts& facts) {
+std::string why_not_released(const WipeFacts& facts) {
   const LabelledDisk& label = facts.label;
   if (label.fsid != facts.setup.fsid)
     return "this machine is not part of the Ceph cluster in its label";
   if (!facts.report) return "Ceph does not respond, so the disk may still be needed";
-  if (const CephOsd* osd = find_osd(*facts.report, label.uuid)) {
-    return fmt::format(
-        "it is still osd.{} in Ceph{}", osd->id,
-        row.exists() ? ", so first run `clouduler storage remove` or `replace`" : "");
-  }
+  if (const CephOsd* osd = find_osd(*facts.report, label.uuid))
+    return fmt::format("it is still osd.{} in Ceph", osd->id);
   return "";
 }
 
@@ -57,6 +54,17 @@ core::Result<CephChange> plan_storage_wipe(const CephRow& row, const std::string
         fmt::format("if you mean the device that has this name now, name it {}={}", node,
                     label.uuid)));
   }
+  if (facts.device.path.empty()) {
+    return refuse(request.device.starts_with('/')
+                      ? "it does not exist; see `lsblk`"
+                      : "no single block device there has a label with that UUID; name its path");
+  }
+  const CephOsd* osd = facts.report ? find_osd(*facts.report, label.uuid) : nullptr;
+  if (osd != nullptr && row.exists()) {
+    return refuse(fmt::format(
+        "the storage still uses it as osd.{}; first run `clouduler storage remove` or `replace`",
+        osd->id));
+  }
   if (const std::string why = wipe_obstacle(facts.device); !why.empty()) return refuse(why);
   if (label.fsid.empty()) {
     return refuse(
@@ -70,7 +78,7 @@ core::Result<CephChange> plan_storage_wipe(const CephRow& row, const std::string
                     request.fsid));
   }
   CephChange change{.row = row};
-  if (const std::string why = why_not_released(row, facts); !why.empty()) {
+  if (const std::string why = why_not_released(facts); !why.empty()) {
     if (request.fsid.empty()) {
       return refuse(
           fmt::format("{}; only if no data of the Ceph cluster {} is needed any more, pass that "
@@ -82,9 +90,9 @@ core::Result<CephChange> plan_storage_wipe(const CephRow& row, const std::string
                     "is the last one",
                     label.fsid));
   }
-  change.plan.push_back(fmt::format("node {}: wipe {} ({}), which has the OSD {}", node,
+  change.plan.push_back(fmt::format("node {}: wipe {} ({}), which has the {}OSD {}", node,
                                     describe(label), core::size_text(facts.device.bytes),
-                                    label.uuid));
+                                    change.warnings.empty() ? "removed " : "", label.uuid));
   return change;
 }
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include <filesystem>
+#include <nlohmann/json.hpp>
 #include <sstream>
 
 #include "base/adapters/process/process.h"
@@ -65,6 +66,24 @@ TEST(CephReportTest, ADegradedGroupCountsOnlyTheOsdsThatLackNothing) {
   const container::CephReport report = parse_ceph_report(sample.maps, statistics).value();
   EXPECT_EQ(current_copies(report), 1U);
   EXPECT_TRUE(report.is_rebuilding);
+}
+
+TEST(CephReportTest, SettingsThatPreventAFailoverAreRead) {
+  const Sample sample("16");
+  const auto changed = [&sample](const char* pointer, const nlohmann::json& value) {
+    auto maps = nlohmann::json::parse(sample.maps);
+    maps[nlohmann::json::json_pointer(pointer)] = value;
+    return parse_ceph_report(maps.dump(), "").value();
+  };
+  const auto usual = changed("/osdmap/flags", "noout,sortbitwise");
+  EXPECT_FALSE(usual.is_paused || usual.keeps_osds_up || !usual.strict_pools.empty());
+  EXPECT_TRUE(changed("/osdmap/flags", "pauserd,pausewr").is_paused);
+  EXPECT_TRUE(changed("/osdmap/flags", "nodown,sortbitwise").keeps_osds_up);
+  const auto one_host = nlohmann::json::parse(R"({"severity": "HEALTH_WARN",
+      "summary": {"message": "flags are set"}, "detail": [{"message": "host b has flags nodown"}]})");
+  EXPECT_TRUE(changed("/health/checks/OSD_FLAGS", one_host).keeps_osds_up);
+  EXPECT_EQ(changed("/osdmap/pools/0/min_size", 3).strict_pools.size(), 1U);
+  EXPECT_THAT(changed("/fsmap/filesystems/0/mdsmap/flags", 19).standby_metadata_servers, IsEmpty());
 }
 
 TEST(CephReportTest, APoolThatAcceptsWritesWithOneCopyIsReported) {

@@ -66,6 +66,7 @@ TEST(StoredComposeTest, ASnapshotOfLevel10KeepsItsEncoding) {
   world.start("removed.web.1", 2);
   world.apply(RemoveStack{.name = "removed"});
   State state = world.state();
+  state.cluster.format_level = 10;
   state.events.clear();
   const LeavingRow& leaving = state.leaving.begin()->second;
   ASSERT_TRUE(!leaving.names.empty() && leaving.stop_wait_ms > 0);

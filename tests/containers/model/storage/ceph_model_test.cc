@@ -211,6 +211,36 @@ TEST(CephHealthTest, EveryErrorIsReportedAndOnlyHarmlessOnesLeaveTheStorageHealt
   }
 }
 
+TEST(CephHealthTest, ASettingThatPreventsAFailoverIsNamedAndStopsRemovals) {
+  for (const char* setting : {"nodown", "data min_size 2"}) {
+    Cluster cluster(4);
+    cluster.report.keeps_osds_up = setting == std::string_view("nodown");
+    if (!cluster.report.keeps_osds_up) cluster.report.strict_pools = {"data"};
+    EXPECT_EQ(cluster.health().condition, CephCondition::degraded);
+    EXPECT_THAT(cluster.health().summary, HasSubstr(setting));
+    EXPECT_THAT(plan_storage_remove(cluster.row, cluster.report, "d", "").error().context,
+                HasSubstr(setting));
+  }
+}
+
+TEST(CephHealthTest, ADiskOfAHostThatIsOffIsNotToBeReplaced) {
+  Cluster cluster;
+  cluster.report.osds[2].is_up = false;
+  EXPECT_THAT(cluster.health().warnings.back(), HasSubstr("storage replace"));
+  cluster.report.quorum = {"a", "b"};
+  EXPECT_THAT(cluster.health().warnings.back(), HasSubstr("whether the machine is on"));
+}
+
+TEST(CephChangesTest, AChangeIsNotDoneWhileDataPausesOnWorkingDisks) {
+  Cluster cluster;
+  State state;
+  state.ceph = cluster.row;
+  cluster.report.groups[0].is_active = false;
+  EXPECT_THAT(pending_ceph_work(state, &cluster.report), ElementsAre(HasSubstr("to agree")));
+  cluster.report.osds[0].is_up = false;
+  EXPECT_THAT(pending_ceph_work(state, &cluster.report), IsEmpty());
+}
+
 TEST(CephSettingsTest, OnlyOptionsThatTheOperatorHasNotTouchedAreChanged) {
   const Texts wanted = ceph_settings(8 * kGiB);
   Texts current = wanted;

@@ -83,7 +83,7 @@ def test_a_disk_without_a_stable_name_is_found_after_a_rename(lab):
     lab.wait_settled()
     disk, = a.json("storage status")["hosts"][2]["disks"]
     assert disk["device"] == "/dev/sdc"
-    assert f"name it {disk['osd']}" in a.refusal("storage remove c=/dev/sdb --yes")
+    assert f"{disk['osd']} (/dev/sdc) is up" in a.refusal("storage remove c=/dev/sdb --yes")
     assert "other data (swap)" in a.refusal(f"storage wipe c=/dev/sdb --destroy-all-data {a.ceph('fsid')['fsid']} --yes")
     assert c.sh("stat -c %U /dev/sdb") == "root\n"
 
@@ -94,7 +94,8 @@ def test_a_host_gets_another_address(lab):
         a.sh("clouduler node drain b --wait; clouduler storage remove b --yes", timeout=600)
         lab.wait("the wipe", lambda: a.sh("clouduler storage wipe b=/dev/sdb --yes"))
         assert b.sh("dd if=/dev/sdb bs=4k skip=256k count=1 status=none | tr -d '\\0'") == "", "a copy of the label is left"
-        b.sh(rf"""ip address replace {address}/24 dev eth0; sed -Ei 's/{lab.network.prefix}\.[0-9]+/{address}/' /etc/clouduler/clouduler.yaml
+        b.sh(rf"""ip address replace {address}/24 dev eth0
+            sed -Ei 's/{lab.network.prefix}\.[0-9]+/{address}/' /etc/clouduler/clouduler.yaml
             systemctl restart clouduler-daemon; until curl -fs http://127.0.0.1:8420/ready; do sleep 1; done""")
         a.sh("clouduler storage add b=/dev/sdb --yes; clouduler node activate b", timeout=600)
         lab.wait_settled()

@@ -278,7 +278,7 @@ TEST_F(OwnStorageTest, AnExchangedDiskCanHaveTheNameOfTheDeadOne) {
   EXPECT_THAT(change("add", R"({"dry_run": true, "disks": [)" + disk + "]}"), HasSubstr("format"));
   EXPECT_THAT(status(), HasSubstr(R"("device":"")"));
   EXPECT_THAT(change("remove", R"({"node": "n2", "disk": "/dev/sdb"})"),
-              HasSubstr("name it " + osd_of("n2")));
+              HasSubstr("by its OSD: " + osd_of("n2") + " is down"));
   ASSERT_THAT(change("replace", disk), StartsWith("200"));
   ASSERT_TRUE(settle());
   EXPECT_THAT(change("replace", disk), HasSubstr(R"("plan":[])"));
@@ -322,6 +322,26 @@ TEST_F(OwnStorageTest, SwappedDisksAreLinkedAgainAndTheirOldNamesAreRefused) {
   EXPECT_THAT(change("wipe", R"({"node": "n2", "device": "/dev/sdb"})"), HasSubstr(both));
   EXPECT_THAT(change("remove", R"({"node": "n2", "disk": ")" + osd_of("n2") + "\"}"),
               HasSubstr("(/dev/sdc) of node n2"));
+}
+
+TEST_F(OwnStorageTest, AWorkingDiskIsNotRetiredInPlaceOfADeadOneThatHasTakenItsName) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  ASSERT_THAT(change("add", R"({"disks": [{"node": "n2", "device": "/dev/sdc"}]})"),
+              StartsWith("200"));
+  ASSERT_TRUE(settle());
+  const std::string dead = osd_of("n2");
+  const std::string working = osd_of("n2", 1);
+  EXPECT_THAT(change("replace", R"({"node": "n2", "device": "/dev/sdc", "old": "/dev/sdb"})"),
+              HasSubstr("is already " + working));
+  ceph_.swap_names("n2", "/dev/sdb", "/dev/sdc");
+  world_.run_for(seconds(90));
+  ceph_.exchange_disk("n2", "/dev/sdc");
+  EXPECT_THAT(change("remove", R"({"node": "n2", "disk": "/dev/sdc"})"),
+              HasSubstr(dead + " is down, " + working + " (/dev/sdb) is up"));
+  EXPECT_THAT(change("remove", R"({"node": "n2", "disk": ")" + working + "\"}"),
+              HasSubstr("fewer than three hosts would have a working disk"));
+  EXPECT_THAT(change("replace", R"({"node": "n2", "device": "/dev/sdb"})"),
+              HasSubstr("is already " + working));
 }
 
 TEST_F(OwnStorageTest, ABlankDiskWithTheOldNameOfAWorkingDiskReplacesIt) {

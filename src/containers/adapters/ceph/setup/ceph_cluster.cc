@@ -1,6 +1,7 @@
 #include "containers/adapters/ceph/setup/ceph_cluster.h"
 
 #include <fmt/format.h>
+#include <spdlog/spdlog.h>
 
 #include "base/adapters/process/process.h"
 #include "base/core/encoding/number.h"
@@ -87,6 +88,8 @@ core::Result<void> update_ceph_settings(const container::Texts& wanted) {
   }
   for (const auto& [name, value] : container::settings_to_change(wanted, applied, current)) {
     TRY_VOID(ceph_admin({"config", "set", "global", name, value}));
+    spdlog::info("changed Ceph's option {} from {} to {}", name,
+                 current.contains(name) ? current.at(name) : "its default", value);
   }
   TRY_VOID(ceph_admin({"config-key", "set", kAppliedSettingsKey, "-i", "-"},
                       nlohmann::json(wanted).dump()));

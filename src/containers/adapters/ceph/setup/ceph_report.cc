@@ -50,8 +50,15 @@ void read_osds(const CephJson& json, CephReport& report) {
     if (pool.at("size") < container::kCephCopies ||
         pool.at("min_size") < container::kMinCephCopies) {
       report.unsafe_pools.push_back(pool.at("pool_name"));
+    } else if (pool.at("min_size") >= pool.at("size")) {
+      report.strict_pools.push_back(pool.at("pool_name"));
     }
   }
+  // The check lists the flags of single OSDs and hosts.
+  const std::string flags = json.at("osdmap").value("flags", "");
+  const std::string others = json.at("health").at("checks").value("OSD_FLAGS", CephJson()).dump();
+  report.is_paused = flags.find("pause") != std::string::npos;
+  report.keeps_osds_up = (flags + others).find("nodown") != std::string::npos;
 }
 
 void read_daemons(const CephJson& json, CephReport& report) {
@@ -73,10 +80,11 @@ void read_daemons(const CephJson& json, CephReport& report) {
         report.active_metadata_server = server.at("name");
       }
     }
+    constexpr unsigned kNotJoinable = 1;  // No standby takes over.
+    if ((file_system.at("mdsmap").value("flags", 0U) & kNotJoinable) != 0)
+      report.standby_metadata_servers.clear();
   }
   report.is_full = json.at("health").at("checks").contains("OSD_FULL");
-  if (json.at("osdmap").value("flags", "").find("pause") != std::string::npos)
-    report.checks.push_back({container::kOsdsPaused});
   for (const auto& [code, check] : json.at("health").at("checks").items()) {
     const std::string severity = check.at("severity");
     report.checks.push_back({code, severity != "HEALTH_WARN" && severity != "HEALTH_OK"});

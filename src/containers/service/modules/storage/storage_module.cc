@@ -26,6 +26,8 @@ container::CephReport as_in_release_0_4(container::CephReport report) {
   report.checks.clear();
   report.inconsistent.clear();
   report.reconnect_timeout_sec.reset();
+  report.is_paused = report.keeps_osds_up = false;
+  report.strict_pools.clear();
   return report;
 }
 

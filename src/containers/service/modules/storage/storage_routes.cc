@@ -176,6 +176,11 @@ ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed
   CO_TRY(const auto fsid, text_in(call.body, "destroy_all_data"));
   const bool is_uuid = device.size() == kUuidBytes &&
                        device.find_first_not_of("0123456789abcdef-") == std::string::npos;
+  if (device.starts_with("osd.")) {
+    co_return core::fail(Errc::invalid,
+                         fmt::format("'{:.80}' names no device once the OSD is removed", device),
+                         "name the disk's path, or the UUID in its label");
+  }
   if (!is_uuid) CO_TRY_VOID(device_of_node(name, device));
   CO_TRY(const core::NodeId node, existing_node(*call.service.view(), name));
   if (call.service.view()->nodes.at(node).facts.newest_format <=
