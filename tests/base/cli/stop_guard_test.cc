@@ -35,7 +35,7 @@ TEST(StopGuardDeathTest, BeforeItIsArmedASignalEndsTheProcessAtOnce) {
 
 TEST(StopGuardDeathTest, AStopThatHangsEndsWhenItsTimeIsOverAndSaysInWhat) {
   const auto stop = [] {
-    StopGuard guard;
+    StopGuard guard("Writes are recovered at the next start");
     guard.arm([](int) {}, 50ms);
     guard.enter("the stores");
     ::kill(::getpid(), SIGTERM);

@@ -245,9 +245,10 @@ def test_the_summary_names_the_steps_that_failed(tmp_path):
         unit_tests() { :; }
         run_linters() { echo a finding; return 1; }
         parallel_scenarios() { start_background "$MEANWHILE"; tally 7 1 1 scenarios; }
+        test_real_ceph() { tally 1 0 0 Ceph; }
         run_tests remaining"""
     done = run_with_test_steps(script, tmp_path)
-    assert done.stdout.splitlines() == ["a finding", "FAILED: scenarios", "FAILED: format, linters and tidy", "7 passed, 2 failed"]
+    assert done.stdout.splitlines() == ["a finding", "FAILED: scenarios", "FAILED: format, linters and tidy", "8 passed, 2 failed"]
 
 
 @pytest.mark.parametrize(("required", "status"), [("", 0), ("1", 1)], ids=["user", "ci"])

@@ -67,6 +67,7 @@ TEST(StoredComposeTest, ASnapshotOfLevel10KeepsItsEncoding) {
   world.apply(RemoveStack{.name = "removed"});
   State state = world.state();
   state.cluster.format_level = 10;
+  for (auto& [id, node] : state.nodes) node.facts.newest_format = 10;
   state.events.clear();
   const LeavingRow& leaving = state.leaving.begin()->second;
   ASSERT_TRUE(!leaving.names.empty() && leaving.stop_wait_ms > 0);
