@@ -23,7 +23,7 @@ constexpr core::Time kModeQueryTimeout = std::chrono::seconds(15);
 /// Allows for one lost packet.
 constexpr core::Time kMonitorConnectTimeout = std::chrono::milliseconds(1200);
 constexpr core::Time kSocketAbortTimeout = std::chrono::seconds(2);
-/// The submission waits for no response, so it takes about a second for a gigabyte.
+/// Covers the submission of the pages, which waits for no response from Ceph.
 constexpr core::Time kPageSubmissionTimeout = std::chrono::seconds(3);
 
 }  // namespace

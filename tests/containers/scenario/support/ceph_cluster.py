@@ -34,6 +34,7 @@ osd_max_backfills = 16
 osd_max_markdown_count = 1000
 """
 # From docs/how-to/containers-cephfs.md. With Ceph's defaults, the loss of a host stalls the file system for up to two minutes.
+# The short mds_reconnect_timeout is safe only because these hosts use ceph-fuse.
 SHORT_TIMEOUTS = """\
 osd_heartbeat_interval = 1
 osd_heartbeat_grace = 5

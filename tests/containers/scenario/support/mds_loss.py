@@ -145,9 +145,11 @@ def lose_mds_host_of_light_guest(lab, guest):
 def lose_mds_host_of_node(lab, guest):
     """The worst case for the guest's node: the MDS first moves to the host whose monitor the kernel uses."""
     monitor = MONITOR_SESSION.findall(guest.sh("journalctl --dmesg --output=cat --grep=established"))[-1]
-    while (host := lab.wait("an active MDS", lambda: active_mds(lab))).address != monitor:
-        host.sh(f"ceph mds fail {host.name}")
-        lab.wait_settled()
+    host = next(host for host in lab.hosts.values() if host.address == monitor)
+    host.sh(f"ceph config set mds.{host.name} mds_join_fs cephfs")
+    lab.wait(f"the MDS of {host.name} to take over", lambda: active_mds(lab) is host)
+    host.sh(f"ceph config rm mds.{host.name} mds_join_fs")
+    lab.wait_settled()
     writer = ContainerWriter(guest)
     await_outcome(lab, writer, 1)
     return lose_mds_host(lab, {"kernel with the lost monitor": writer})
