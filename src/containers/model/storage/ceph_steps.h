@@ -27,7 +27,7 @@ using CephAnswer = std::optional<core::Result<CephReport>>;
 struct CephMachine {
   CephSetup setup;
   std::map<std::string, LabelledDisk> disks = {};
-  // What this daemon process has done:
+  // The steps that this daemon process has completed:
   bool has_current_files = false;
   Texts applied_settings = {};
 };

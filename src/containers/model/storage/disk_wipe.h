@@ -12,7 +12,7 @@ struct WipeRequest {
   bool operator==(const WipeRequest&) const = default;
 };
 
-/// What the device's node has found.
+/// The inputs of the decision, as read on the device's node.
 struct WipeFacts {
   CephSetup setup;
   LabelledDisk label;
@@ -20,7 +20,7 @@ struct WipeFacts {
   std::optional<CephReport> report;  // Of the cluster `setup.fsid`. None: it does not respond.
 };
 
-/// Why the labels on the device must not be erased, whoever they belong to. Empty: they may be.
+/// Why the device must not be wiped, regardless of the cluster in its label. Empty: it may be.
 std::string wipe_obstacle(const DeviceFacts& device);
 
 /// Allows to erase a stopped OSD that Ceph has released, or whose cluster the request names. The
