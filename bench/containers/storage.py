@@ -22,6 +22,7 @@ import conftest  # type: ignore[import-not-found]  # noqa: F401 (adds the fixtur
 from ceph_cluster import CephCluster  # type: ignore[import-not-found]
 from database_on_storage import INSTANCE, recorded_commits  # type: ignore[import-not-found]
 from docker_host import Network, run  # type: ignore[import-not-found]
+from mds_loss import ContainerWriter  # type: ignore[import-not-found]
 from postgres_server import PROGRAMS  # type: ignore[import-not-found]
 from program_images import POSTGRES_IMAGE, import_postgres  # type: ignore[import-not-found]
 from storage_lab import DATABASE, storage_lab  # type: ignore[import-not-found]
@@ -97,7 +98,7 @@ def measure_failovers(lab: Any) -> None:
             others, start = lab.others(host), time.time()
             host.power_off()
             committed = workload.wait_commit(others, time.time()) - start
-            stall = max(workload.longest_stall(other, start) for other in others)
+            stall = max(ContainerWriter(other).longest_stall(start) for other in others)
             print_ceph_events(others[0], start)
             start = time.time()
             host.power_on()

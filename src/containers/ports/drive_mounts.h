@@ -41,7 +41,8 @@ class DriveMounts {
   virtual bool is_lossy(const std::string& drive) const = 0;
 
   /// If it is set, a lossy mount is removed only after this call has returned.
-  std::function<Task<void>(std::string drive)> kill_writers;
+  using KillWriters = std::function<Task<void>(std::string drive)>;
+  KillWriters kill_writers;
 };
 
 }  // namespace ports

@@ -12,12 +12,11 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
-#include <future>
 #include <set>
 #include <sstream>
-#include <thread>
 
 #include "base/adapters/files/file.h"
+#include "base/adapters/process/detached.h"
 #include "base/core/encoding/number.h"
 #include "containers/guard/cgroups.h"
 
@@ -124,9 +123,7 @@ CgroupFacts inspect_cgroups() {
 
 Finding unless_hung(const std::string& check, const std::string& path,
                     std::function<Finding()> run) {
-  std::packaged_task<Finding()> task(std::move(run));
-  std::future<Finding> result = task.get_future();
-  std::thread(std::move(task)).detach();
+  std::future<Finding> result = adapters::run_detached(std::move(run));
   if (result.wait_for(kHungAfter) == std::future_status::ready) return result.get();
   return {check, Status::fail,
           fmt::format("{} has not responded for {} s", path, kHungAfter.count()),

@@ -26,6 +26,8 @@ namespace {
 constexpr int kProgramPollMs = 50;
 constexpr int kExitWaitMs = 500;  // A killed program that hangs on a drive never exits.
 constexpr std::size_t kMaxErrorLineBytes = 1024;
+/// A process that transfers less within a timeout only keeps its connections and locks alive.
+constexpr std::uint64_t kMinProgressBytes = std::uint64_t{64} << 10;
 
 std::mutex abandoned_mutex;
 std::vector<pid_t> abandoned_children;
@@ -85,6 +87,18 @@ bool drain_pipe(const File& pipe, std::size_t max_bytes, std::string& output) {
     output.append(buffer.data(), static_cast<std::size_t>(count));
   }
   return output.size() <= max_bytes;
+}
+
+/// The bytes that the process has read and written, including direct I/O and sockets.
+std::uint64_t transferred_bytes(pid_t pid) {
+  std::ifstream file(fmt::format("/proc/{}/io", pid));
+  std::uint64_t bytes = 0;
+  std::string name;
+  for (std::uint64_t count = 0; file >> name >> count;) {
+    if (name == "rchar:" || name == "wchar:" || name == "read_bytes:" || name == "write_bytes:")
+      bytes += count;
+  }
+  return bytes;
 }
 
 void await_program(pid_t child, const File& pipe, const RunOptions& options,
@@ -183,17 +197,6 @@ void reap_abandoned_children() {
                 [](pid_t child) { return ::waitpid(child, nullptr, WNOHANG) != 0; });
 }
 
-std::uint64_t transferred_bytes(pid_t pid) {
-  std::ifstream file(fmt::format("/proc/{}/io", pid));
-  std::uint64_t bytes = 0;
-  std::string name;
-  for (std::uint64_t count = 0; file >> name >> count;) {
-    if (name == "rchar:" || name == "wchar:" || name == "read_bytes:" || name == "write_bytes:")
-      bytes += count;
-  }
-  return bytes;
-}
-
 std::string last_line_of(int file) {
   std::string text = read_tail(file, kMaxErrorLineBytes);
   text.erase(text.find_last_not_of("\n ") + 1);
@@ -236,9 +239,11 @@ core::Result<ProgramResult> run_program(const std::vector<std::string>& command,
   TRY(const pid_t child, start_program(command, start));
   ProgramResult result{.program = command[0]};
   await_program(child, pipe, options, result);
+  if (options.error_line == ErrorLine::all) result.error_line = read_tail(errors.fd(), SIZE_MAX);
   if (result.end == ProgramResult::End::timeout) return result;
   if (!is_piped) result.output = read_tail(output.fd(), SIZE_MAX);
-  result.error_line = is_merged ? last_line_of(errors.fd()) : first_line_of(errors.fd());
+  if (options.error_line == ErrorLine::first) result.error_line = first_line_of(errors.fd());
+  if (is_merged) result.error_line = last_line_of(errors.fd());
   return result;
 }
 

@@ -48,12 +48,6 @@ void abandon_child(pid_t child);
 /// Collects the abandoned children that have exited. Thread-safe.
 void reap_abandoned_children();
 
-/// The bytes that the process has read and written, including direct I/O and sockets.
-std::uint64_t transferred_bytes(pid_t pid);
-
-/// A process that transfers less within a timeout only keeps its connections and locks alive.
-inline constexpr std::uint64_t kMinProgressBytes = std::uint64_t{64} << 10;
-
 /// The last line of a program's output file, at most 1 KiB of it.
 std::string last_line_of(int file);
 
@@ -62,6 +56,7 @@ enum class ErrorLine : std::uint8_t {
   first,  // The first line of standard error.
   last,   // The last line of both streams. The result then has no `output`.
   none,   // Standard error is discarded.
+  all,    // All of standard error.
 };
 
 struct RunOptions {
@@ -71,7 +66,7 @@ struct RunOptions {
   std::vector<std::string> variables = {};
   ErrorLine error_line = ErrorLine::first;
   std::optional<std::size_t> max_output_bytes = {};
-  bool runs_while_busy = false;  // The timeout starts again if transferred_bytes() has grown.
+  bool runs_while_busy = false;  // The timeout starts again while the program reads or writes.
 };
 
 /// Options for a system tool whose output the caller parses, so it runs in the C locale.

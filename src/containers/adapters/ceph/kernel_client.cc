@@ -5,12 +5,11 @@
 #include <sys/mount.h>
 
 #include <filesystem>
-#include <future>
 #include <sstream>
-#include <thread>
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/adapters/process/detached.h"
 #include "base/adapters/process/process.h"
 #include "containers/adapters/ceph/ceph_blocklist.h"
 #include "containers/adapters/ceph/ceph_client.h"
@@ -73,14 +72,12 @@ void submit_dirty_pages(const std::string& mount_point) {
   // descriptor, a late thread cannot remount the file system below this one.
   File mount = File::open(mount_point, O_PATH | O_NOFOLLOW);
   if (!mount) return;
-  std::packaged_task remount([mount = std::move(mount)]() mutable {
+  const auto done = run_detached([mount = std::move(mount)]() mutable {
     const std::string path = fmt::format("/proc/self/fd/{}", mount.fd());
     ::mount(nullptr, path.c_str(), nullptr, MS_REMOUNT, nullptr);
     mount.close();
   });
-  const auto done = remount.get_future();
-  std::thread(std::move(remount)).detach();  // The forced unmount ends its wait for Ceph.
-  done.wait_for(kPageSubmissionTimeout);
+  done.wait_for(kPageSubmissionTimeout);  // The forced unmount ends the thread's wait for Ceph.
 }
 
 }  // namespace adapters

@@ -39,18 +39,18 @@ core::Result<std::string> keep_file(const std::string& folder, const std::string
 DriveFiles::DriveFiles(const ports::asio::any_io_executor& executor, ports::Timers& timers,
                        DriveOptions options, const std::vector<DriveMount>& mounts)
     : executor_(executor), timers_(timers), options_(std::move(options)) {
-  options_.kill_writers = &kill_writers;
   // Only managed mounts need the directory, and they report its absence.
   if (!mounts.empty()) (void)make_directories(options_.run_dir);
   for (const DriveMount& mount : mounts) {
-    drives_.try_emplace(mount.name, executor_, timers_, mount_table_, options_, mount);
+    drives_.try_emplace(mount.name, executor_, timers_, mount_table_, options_, kill_writers,
+                        mount);
   }
 }
 
 void DriveFiles::add(const DriveMount& mount) {
   (void)make_directories(options_.run_dir);
-  const auto added =
-      drives_.try_emplace(mount.name, executor_, timers_, mount_table_, options_, mount);
+  const auto added = drives_.try_emplace(mount.name, executor_, timers_, mount_table_, options_,
+                                         kill_writers, mount);
   if (added.second) added.first->second.forget_history();
 }
 

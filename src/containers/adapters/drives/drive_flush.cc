@@ -6,11 +6,10 @@
 #include <unistd.h>
 
 #include <filesystem>
-#include <future>
 #include <span>
-#include <thread>
 
 #include "base/adapters/files/file.h"
+#include "base/adapters/process/detached.h"
 #include "base/core/path.h"
 #include "containers/adapters/drives/mount_table.h"
 
@@ -99,10 +98,7 @@ core::Result<void> flush_path_promptly(const std::string& root, const std::strin
   if (!is_flushed_by_syncfs(File::open(root, O_RDONLY | O_DIRECTORY)))
     return flush_path(root, path);
   const auto start = [&](bool may_sync_mount) {
-    std::packaged_task task([=] { return flush_with(root, path, may_sync_mount); });
-    auto result = task.get_future();
-    std::thread(std::move(task)).detach();
-    return result;
+    return run_detached([=] { return flush_with(root, path, may_sync_mount); });
   };
   // A sync of the mount would compete for the storage's bandwidth, so it starts later.
   auto files = start(false);

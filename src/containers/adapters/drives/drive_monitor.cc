@@ -29,11 +29,13 @@ std::uint64_t cache_identity(const std::string& device) {
 }  // namespace
 
 DriveMonitor::DriveMonitor(const ports::asio::any_io_executor& executor, ports::Timers& timers,
-                           MountTable& mounts, const DriveOptions& options, DriveMount config)
+                           MountTable& mounts, const DriveOptions& options,
+                           const ports::DriveMounts::KillWriters& kill_writers, DriveMount config)
     : executor_(executor),
       timers_(timers),
       mounts_(mounts),
       options_(options),
+      kill_writers_(kill_writers),
       config_(std::move(config)),
       history_(read_run_record<History>(run_file("probe")).value_or(History())),
       probed_(std::make_shared<ports::Signal>(executor)) {
@@ -287,8 +289,8 @@ ports::Task<core::Result<void>> DriveMonitor::mount() {
 
 ports::Task<core::Result<void>> DriveMonitor::unmount() {
   const std::string client = ceph_.client;
-  if (is_lossy() && options_.kill_writers != nullptr && *options_.kill_writers) {
-    co_await (*options_.kill_writers)(config_.name);
+  if (is_lossy() && kill_writers_) {
+    co_await kill_writers_(config_.name);
     if (client != ceph_.client) co_return core::Result<void>();
   }
   if (mounter_.is_busy()) mounter_.abandon();

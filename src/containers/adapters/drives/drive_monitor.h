@@ -30,7 +30,6 @@ struct DriveOptions {
   core::Time hung_after = std::chrono::seconds(3);
   Log log_info = [](const std::string&) {};
   Log log_warning = [](const std::string&) {};
-  const decltype(ports::DriveMounts::kill_writers)* kill_writers = nullptr;
 };
 
 /// Tracks the mount and the health of one drive, and owns the workers that access the drive.
@@ -38,7 +37,8 @@ struct DriveOptions {
 class DriveMonitor {
  public:
   DriveMonitor(const ports::asio::any_io_executor& executor, ports::Timers& timers,
-               MountTable& mounts, const DriveOptions& options, DriveMount config);
+               MountTable& mounts, const DriveOptions& options,
+               const ports::DriveMounts::KillWriters& kill_writers, DriveMount config);
 
   /// Drops what earlier daemon processes have recorded about the storage's identity.
   void forget_history() { history_ = {config_.path, config_.path, "", std::nullopt, {}}; }
@@ -86,6 +86,7 @@ class DriveMonitor {
   ports::Timers& timers_;
   MountTable& mounts_;
   const DriveOptions& options_;
+  const ports::DriveMounts::KillWriters& kill_writers_;
   const DriveMount config_;
 
   History history_;

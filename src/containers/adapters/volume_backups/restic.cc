@@ -1,63 +1,26 @@
 #include "containers/adapters/volume_backups/restic.h"
 
 #include <fmt/format.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <sstream>
-#include <thread>
 #include <utility>
 
-#include "base/adapters/files/file.h"
 #include "base/adapters/process/process.h"
 #include "base/core/encoding/duration.h"
 
 namespace adapters {
 namespace {
 
-constexpr auto kResticPoll = std::chrono::milliseconds(20);
 /// restic retries a failing repository for a long time, and refreshes its lock while a drive hangs.
 constexpr core::Time kResticStallTimeout = std::chrono::minutes(5);
 constexpr std::size_t kMaxResticOutputBytes = std::size_t{64} << 20;
 constexpr std::size_t kMaxResticErrorBytes = 600;
 constexpr int kProgramNotExecutable = 126;
 constexpr int kProgramNotFound = 127;
-
-/// Returns the wait status; none if the process was killed for taking too long.
-std::optional<int> await_restic(pid_t pid, std::optional<core::Time> timeout) {
-  const auto began = std::chrono::steady_clock::now();
-  auto checked_at = began;
-  for (std::uint64_t checked_bytes = 0;; std::this_thread::sleep_for(kResticPoll)) {
-    int status = -1;
-    if (::waitpid(pid, &status, WNOHANG) != 0) return status;
-    const auto now = std::chrono::steady_clock::now();
-    if (timeout && now - began > *timeout) break;
-    if (now - checked_at < kResticStallTimeout) continue;
-    const std::uint64_t bytes = transferred_bytes(pid);
-    if (bytes < checked_bytes + kMinProgressBytes) break;
-    checked_bytes = bytes;
-    checked_at = now;
-  }
-  abandon_child(pid);
-  return std::nullopt;
-}
-
-core::Result<std::string> read_restic_stream(const File& file) {
-  const auto size = static_cast<std::size_t>(std::max<off_t>(0, ::lseek(file.fd(), 0, SEEK_END)));
-  if (size > kMaxResticOutputBytes) {
-    return core::fail(core::Errc::conflict, "the output of restic exceeds the limit of 64 MiB");
-  }
-  std::string text(size, '\0');
-  std::size_t count = 0;
-  if (const int error = read_at(file.fd(), text.data(), size, 0, count)) {
-    return disk_failure("cannot read the output of", "restic", error);
-  }
-  return text;
-}
 
 /// The line with the verdict, after the first line if that may have the cause.
 std::string restic_error_text(const std::string& errors) {
@@ -96,40 +59,37 @@ Restic::Restic(ports::RepositoryAccess access, std::string cache_directory)
 
 core::Result<ResticOutput> Restic::run(const std::vector<std::string>& arguments,
                                        std::optional<core::Time> timeout) const {
-  const File output(::memfd_create("restic_output", MFD_CLOEXEC));
-  const File errors(::memfd_create("restic_errors", MFD_CLOEXEC));
-  if (!output || !errors) return disk_failure("cannot start", "restic");
   // A restic that outlived its job could read a volume whose service has started again.
   std::vector<std::string> command{"setpriv", "--pdeathsig", "KILL", "restic"};
   command.insert(command.end(), arguments.begin(), arguments.end());
-  StartOptions options{.input = kNullStream,
-                       .output = output.fd(),
-                       .errors = errors.fd(),
-                       .isolation = Isolation::group,
-                       .variables = access_.variables};
+  RunOptions options{.timeout = timeout.value_or(kResticStallTimeout),
+                     .variables = access_.variables,
+                     .error_line = ErrorLine::all,
+                     .max_output_bytes = kMaxResticOutputBytes,
+                     .runs_while_busy = !timeout};
   options.variables.insert(
       options.variables.end(),
       {"RESTIC_REPOSITORY=" + access_.location, "RESTIC_PASSWORD=" + access_.password,
        "RESTIC_CACHE_DIR=" + cache_directory_, "RESTIC_PROGRESS_FPS=0.01", "TZ=UTC"});
-  TRY(const pid_t pid, start_program(command, options));
-  const std::optional<int> status = await_restic(pid, timeout);
-  ResticOutput result;
-  TRY(result.output, read_restic_stream(output));
-  TRY(result.errors, read_restic_stream(errors));
-  if (!status) {
+  TRY(ProgramResult ran, run_program(command, options));
+  using End = ProgramResult::End;
+  ResticOutput result{ran.status, std::move(ran.output), std::move(ran.error_line)};
+  if (ran.end == End::status_lost) return tl::unexpected(ran.error());
+  if (ran.end == End::output_limit)
+    return core::fail(core::Errc::conflict, "the output of restic exceeds the limit of 64 MiB");
+  if (ran.end == End::timeout) {
     return core::fail(
         core::Errc::conflict,
         fmt::format("restic {} on {} {} {}{}", arguments.front(), access_.location,
                     timeout ? "did not finish within" : "made no progress for",
-                    core::rounded_duration_text(core::ms_of(timeout.value_or(kResticStallTimeout))),
+                    core::rounded_duration_text(core::ms_of(options.timeout)),
                     result.errors.empty() ? "" : " (" + restic_error_text(result.errors) + ")"),
         "check the repository's storage and the network to it");
   }
-  if (!WIFEXITED(*status)) {
+  if (ran.end == End::signal) {
     return core::fail(core::Errc::conflict, fmt::format("restic {} was killed by signal {}",
-                                                        arguments.front(), WTERMSIG(*status)));
+                                                        arguments.front(), ran.status));
   }
-  result.status = WEXITSTATUS(*status);
   if (result.status != kProgramNotFound && result.status != kProgramNotExecutable) return result;
   return core::fail(core::Errc::conflict, "restic is not installed",
                     "install it on every node, for example with `apt install restic`");

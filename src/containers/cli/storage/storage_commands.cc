@@ -118,8 +118,6 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
     const auto applied = co_await call.client.post(target, request);
     if (!applied) co_return list_problems(applied.error());
   }
-  if (change == "protect" && !json_field::list(*planned, "warnings").empty())
-    co_return core::fail(core::Errc::unavailable, "the nodes in the warnings may still be open");
   if (is_immediate_change(change))
     co_return call.show(*planned, std::string(plan.empty() ? "" : "done\n"));
   if (wait.waits) co_return co_await follow_storage_work(call, wait);

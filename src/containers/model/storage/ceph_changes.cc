@@ -32,12 +32,13 @@ bool is_lasting(const CephDisk& disk) {
   return disk.phase != CephPhase::removing;
 }
 
-/// Whether the row has this device already, and the device has not been exchanged since.
-bool has_disk(const CephMember& member, const DeviceFacts& facts) {
-  return std::ranges::any_of(member.disks, [&](const CephDisk& disk) {
+/// The member's disk on this device. Null if there is none, or the device has been exchanged.
+const CephDisk* disk_on(const CephMember& member, const DeviceFacts& facts) {
+  const auto found = std::ranges::find_if(member.disks, [&](const CephDisk& disk) {
     return is_lasting(disk) && (disk.uuid == facts.osd_uuid ||
                                 (disk.phase == CephPhase::adding && disk.path == facts.path));
   });
+  return found == member.disks.end() ? nullptr : &*found;
 }
 
 /// Adds the disk to the change, or returns the problem.
@@ -55,7 +56,7 @@ std::string add_disk_to(CephChange& change, const NewDisk& disk, const HostSurve
         disk.node);
   }
   const DeviceFacts& facts = survey.devices.at(disk.device);
-  if (facts.problem.empty() && has_disk(member, facts)) return "";
+  if (facts.problem.empty() && disk_on(member, facts) != nullptr) return "";
   // Only a new row takes over OSDs. Otherwise the label is that of a removed OSD.
   const bool is_taken_over = change.row.stage == CephStage::planned &&
                              std::ranges::count(survey.setup.disks, facts.osd_uuid) != 0;
@@ -230,7 +231,7 @@ core::Result<CephChange> plan_storage_init(const CephRow& row, const std::vector
     for (const NewDisk& disk : disks) {
       const auto member = row.members.find(disk.node);
       const DeviceFacts& facts = surveys.at(disk.node).devices.at(disk.device);
-      if (member != row.members.end() && has_disk(member->second, facts)) continue;
+      if (member != row.members.end() && disk_on(member->second, facts) != nullptr) continue;
       return refuse_change(fmt::format(
           "the cluster already has storage, without {1} of node {0}; use `clouduler storage add "
           "{0}={1}`",
@@ -319,11 +320,7 @@ core::Result<CephChange> plan_storage_replace(const CephRow& row, const CephRepo
   CephRow without = row;
   TRY(CephMember* const member, find_member(without, disk.node));
   const DeviceFacts& facts = surveys.at(disk.node).devices.at(disk.device);
-  const auto same = std::ranges::find_if(member->disks, [&](const CephDisk& one) {
-    return is_lasting(one) &&
-           (one.phase == CephPhase::adding ? one.path == facts.path : one.uuid == facts.osd_uuid);
-  });
-  if (same != member->disks.end()) {
+  if (const CephDisk* same = disk_on(*member, facts)) {
     const auto has_failed = [&report](const CephDisk& one) {
       return one.phase == CephPhase::active && !is_up(report, one);
     };

@@ -54,4 +54,13 @@ struct CephStep {
   Texts settings = {};
 };
 
+/// Whether an operator has withdrawn the change that a running step belongs to.
+bool is_cancelled(const CephRow& row, const CephStep& step);
+
+/// The command that records a completed step in the row, which may have changed meanwhile.
+SetCeph record_step(CephRow row, const CephStep& step);
+
+/// Completes "cannot" and "waiting to".
+std::string describe(const CephStep& step);
+
 }  // namespace container

@@ -307,35 +307,6 @@ class CephPlanner {
   CephPlan plan_;
 };
 
-void record_in_member(SetCeph& command, const CephStep& step) {
-  const auto found = command.row.members.find(step.node);
-  if (found == command.row.members.end()) return;
-  CephMember& member = found->second;
-  const auto disk = std::ranges::find(member.disks, step.disk.uuid, &CephDisk::uuid);
-  const bool has_disk = disk != member.disks.end();
-  if (step.kind == StepKind::add_host && member.phase == CephPhase::adding) {
-    member.phase = CephPhase::active;
-  } else if (step.kind == StepKind::add_disk && has_disk && is_being_added(*disk)) {
-    disk->phase = CephPhase::active;
-  } else if (step.kind == StepKind::purge_disk && has_disk) {
-    command.event = fmt::format("{} of node {} has left the storage", step.subject, step.node);
-    member.disks.erase(disk);
-  } else if (step.kind == StepKind::remove_host && member.phase == CephPhase::removing) {
-    command.row.members.erase(found);
-  }
-}
-
-const char* ceph_daemon_text(CephDaemon daemon) {
-  switch (daemon) {
-    case CephDaemon::monitor: return "monitor";
-    case CephDaemon::manager: return "manager";
-    case CephDaemon::disks: return "OSDs";
-    case CephDaemon::metadata_server: return "metadata server";
-    case CephDaemon::gateway: break;
-  }
-  return "S3 gateway";
-}
-
 }  // namespace
 
 CephPlan plan_ceph(const State& state, const std::string& self, const CephMachine& machine,
@@ -361,85 +332,11 @@ std::vector<CephStep> plan_evictions(const State& state, const CephReport& repor
   return steps;
 }
 
-bool is_cancelled(const CephRow& row, const CephStep& step) {
-  const auto member = row.members.find(step.node);
-  if (step.kind != StepKind::add_host && step.kind != StepKind::add_disk) return !row.exists();
-  if (member == row.members.end() || member->second.phase == CephPhase::removing) return true;
-  return step.kind == StepKind::add_disk &&
-         std::ranges::none_of(member->second.disks, [&](const CephDisk& disk) {
-           return disk.uuid == step.disk.uuid && is_being_added(disk);
-         });
-}
-
 std::string ceph_coordinator(const State& state) {
   for (const auto& [name, member] : state.ceph.members) {
     if (member.phase == CephPhase::active && is_node_reachable(state, name)) return name;
   }
   return "";
-}
-
-SetCeph record_step(CephRow row, const CephStep& step) {
-  SetCeph command{.row = std::move(row), .event = {}};
-  CephRow& next = command.row;
-  if (!next.exists()) return command;
-  switch (step.kind) {
-    case StepKind::found: next.stage = std::max(next.stage, CephStage::founded); break;
-    case StepKind::create_file_system:
-      next.stage = std::max(next.stage, CephStage::has_file_system);
-      break;
-    case StepKind::finish:
-      next.stage = CephStage::ready;
-      command.event = "the storage is ready";
-      break;
-    case StepKind::create_gateway_pools: next.gateways = CephGateways::on; break;
-    case StepKind::restart: std::erase(next.restarts, CephRestart{step.node, step.daemon}); break;
-    case StepKind::cancel_restarts:
-      next.restarts.clear();
-      command.event = "the restart of Ceph was cancelled, because a node is unreachable";
-      break;
-    case StepKind::record_warnings:
-      next.warnings = step.warnings;
-      command.event = step.warnings.empty() ? "the storage is healthy again"
-                                            : fmt::to_string(fmt::join(step.warnings, "; "));
-      break;
-    default: record_in_member(command, step);
-  }
-  return command;
-}
-
-std::string describe(const CephStep& step) {
-  switch (step.kind) {
-    case StepKind::configure: return "write Ceph's configuration";
-    case StepKind::found: return "create the first monitor on node " + step.node;
-    case StepKind::install_keys: return "fetch Ceph's keys";
-    case StepKind::add_host: return "start Ceph on node " + step.node;
-    case StepKind::add_disk:
-      return fmt::format("set up {} of node {}", step.disk.device, step.node);
-    case StepKind::add_drive: return "add the drive";
-    case StepKind::add_gateway: return "start the S3 gateway";
-    case StepKind::stop_disk: return "stop the OSD of a removed disk";
-    case StepKind::stop_host: return "stop Ceph on node " + step.node;
-    case StepKind::restart:
-      return fmt::format("restart the {} of node {}", ceph_daemon_text(step.daemon), step.node);
-    case StepKind::update_files: return "update Ceph's systemd and needrestart files";
-    case StepKind::link_disk: return "point an OSD to its renamed disk " + step.disk.device;
-    case StepKind::wipe_disk: return "wipe " + step.disk.path;
-    case StepKind::protect_drive: return "close the drive to local users";
-    case StepKind::update_settings: return "update Ceph's settings";
-    case StepKind::evict_client:
-      return fmt::format("evict client {} of the failed node {}", step.subject, step.node);
-    case StepKind::scrub_group: return "start a deep scrub of placement group " + step.subject;
-    case StepKind::repair_group: return "start the repair of placement group " + step.subject;
-    case StepKind::create_file_system: return "create the file system";
-    case StepKind::create_gateway_pools: return "create the pools for S3";
-    case StepKind::drain_disk:
-    case StepKind::purge_disk: return fmt::format("remove {} of node {}", step.subject, step.node);
-    case StepKind::remove_host: return "remove the monitor of node " + step.node;
-    case StepKind::finish:
-    case StepKind::cancel_restarts:
-    case StepKind::record_warnings: break;
-  }
-  return "update the command log";
 }
 
 Words pending_ceph_work(const State& state, const CephReport* report) {

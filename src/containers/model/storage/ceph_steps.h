@@ -41,17 +41,8 @@ CephPlan plan_ceph(const State& state, const std::string& self, const CephMachin
 std::vector<CephStep> plan_evictions(const State& state, const CephReport& report,
                                      const Words& unresponsive);
 
-/// Whether an operator has withdrawn the change that a running step belongs to.
-bool is_cancelled(const CephRow& row, const CephStep& step);
-
 /// The reachable member that does the work which belongs to no machine. Empty: there is none.
 std::string ceph_coordinator(const State& state);
-
-/// The command that records a completed step in the row, which may have changed meanwhile.
-SetCeph record_step(CephRow row, const CephStep& step);
-
-/// Completes "cannot" and "waiting to".
-std::string describe(const CephStep& step);
 
 /// The unfinished work, one sentence each. `report` may be null.
 Words pending_ceph_work(const State& state, const CephReport* report);

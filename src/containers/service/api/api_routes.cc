@@ -431,7 +431,7 @@ Section own_storage_section() {
      {.request = "{node:str, device:str, destroy_all_data?:str, dry_run?:bool, plan?:[str]}",
       .response = "StoragePlan"}},
     {kPost, "/v1/storage/protect", kAdmin, kListenerLimit, with<change_storage, Change::protect>,
-     "Closes the directory above the drive's mount to all users but root, on every node.",
+     "Closes the directory above the drive's mount to all users but root, on every node. Fails with 409 if a node may still be open.",
      {.request = "{dry_run?:bool, plan?:[str]}", .response = "StoragePlan"}},
     {kPost, "/v1/storage/buckets", kAdmin, kListenerLimit, with<create_storage_bucket>,
      "Starts an S3 gateway on every node, and returns the keys of a bucket, which it creates if "

@@ -3,6 +3,7 @@ import time
 
 import pytest
 from database_on_storage import INSTANCE, psql, recorded_commits
+from mds_loss import ContainerWriter
 from storage_lab import BACK_UP, DATABASE, INIT_STORAGE, PLUG_IN, PULL_PLUG, STREAMS, SYSTEMS, storage_lab
 from streams_on_storage import StreamStack, deploy_streams
 
@@ -27,14 +28,14 @@ class Faults:
 
     def lose(self, host, begin, end, what):
         others = self.lab.others(host)
-        writers = [self.workload.container(other) for other in others]
+        writers = [ContainerWriter(other) for other in others]
         begin()
         self.wait_for_writes(others, what)
         assert self.lab.wait_storage("degraded", others[0])["copies"] == 2
         assert "fewer than two current copies" in others[0].refusal(f"storage restart {others[1].name} --yes")
         end()
         self.recover()
-        assert [self.workload.container(other) for other in others] == writers
+        assert not any(writer.failure() for writer in writers)
 
     def power_off(self, host):
         self.lose(host, host.power_off, host.power_on, f"power-off of {host.name}")

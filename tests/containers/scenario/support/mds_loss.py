@@ -71,6 +71,11 @@ class ContainerWriter:
         lines = self.machine.sh(f"docker logs --timestamps {self.container}").splitlines()
         return [datetime.datetime.fromisoformat(line.split()[0]).timestamp() for line in lines]
 
+    def longest_stall(self, start):
+        """The longest time since `start` without a completed write."""
+        times = [start, *(at for at in self.write_times() if at > start), time.time()]
+        return max(later - earlier for earlier, later in itertools.pairwise(times))
+
     def failure(self):
         if self._mount() != self.mount:
             return "the mount was replaced"

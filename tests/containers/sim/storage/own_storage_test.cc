@@ -440,6 +440,17 @@ TEST_F(OwnStorageTest, AnOpenDriveIsReportedUntilTheOperatorProtectsIt) {
   EXPECT_FALSE(machine(2).is_drive_open);
 }
 
+TEST_F(OwnStorageTest, ProtectionClosesTheOtherNodesAndFailsIfOneDoesNotRespond) {
+  ASSERT_NO_FATAL_FAILURE(init());
+  machine(2).is_drive_open = true;
+  power_off(3);
+  world_.run_for(seconds(60));
+  const std::string response = change("protect", "{}");
+  EXPECT_THAT(response, StartsWith("409"));
+  EXPECT_THAT(response, HasSubstr("node n3 may still be open"));
+  EXPECT_FALSE(machine(2).is_drive_open);
+}
+
 TEST_F(OwnStorageTest, ADrainWarnsWhileAnotherHostIsDown) {
   ASSERT_NO_FATAL_FAILURE(init());
   const auto drain = [this] {

@@ -4,6 +4,8 @@
 
 #include <cstring>
 
+#include "containers/model/storage/disk_names.h"
+
 namespace adapters {
 namespace {
 
@@ -12,11 +14,10 @@ constexpr std::string_view kLabelHeading = "bluestore block device\n";
 constexpr std::string_view kFsidEntry("\x09\0\0\0ceph_fsid\x24\0\0\0", 17);
 
 std::string uuid_after(std::string_view label, std::string_view prefix) {
-  constexpr std::size_t kUuidBytes = 36;
   const std::size_t at = label.find(prefix);
   if (at == std::string_view::npos) return "";
-  const std::string uuid(label.substr(at + prefix.size(), kUuidBytes));
-  return uuid.find_first_not_of("0123456789abcdef-") == std::string::npos ? uuid : "";
+  const std::string uuid(label.substr(at + prefix.size(), container::kUuidBytes));
+  return container::is_uuid(uuid) ? uuid : "";
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "base/ports/concurrency.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/storage/ceph_health.h"
+#include "containers/model/storage/disk_names.h"
 #include "containers/model/stream_stack/stream_stack.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
@@ -169,19 +170,16 @@ tl::unexpected<core::Error> plan_has_changed() {
 
 /// The disk's node decides, and wipes the disk if its plan is `confirmed`.
 ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed) {
-  constexpr std::size_t kUuidBytes = 36;
   CO_TRY_VOID(check_names(call.body, {"node", "device", "destroy_all_data"}));
   CO_TRY(const std::string name, required_text(call.body, "node"));
   CO_TRY(const std::string device, required_text(call.body, "device"));
   CO_TRY(const auto fsid, text_in(call.body, "destroy_all_data"));
-  const bool is_uuid = device.size() == kUuidBytes &&
-                       device.find_first_not_of("0123456789abcdef-") == std::string::npos;
   if (device.starts_with("osd.")) {
     co_return core::fail(Errc::invalid,
                          fmt::format("'{:.80}' names no device once the OSD is removed", device),
                          "name the disk's path, or the UUID in its label");
   }
-  if (!is_uuid) CO_TRY_VOID(device_of_node(name, device));
+  if (!container::is_uuid(device)) CO_TRY_VOID(device_of_node(name, device));
   CO_TRY(const core::NodeId node, existing_node(*call.service.view(), name));
   if (call.service.view()->nodes.at(node).facts.newest_format <=
       container::feature::kOwnStorage.level) {
@@ -196,83 +194,107 @@ ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed
   co_return change;
 }
 
-/// Closes the drive on the nodes that the `confirmed` plan has.
-ports::Task<ChangeResult> request_protection(ApiCall& call, container::Words confirmed) {
+ports::Task<ChangeResult> plan_wipe(ApiCall& call) {
+  return request_wipe(call, {});
+}
+
+ports::Task<core::Result<void>> apply_wipe(ApiCall& call, CephChange change) {
+  CO_TRY_VOID(co_await request_wipe(call, change.plan));
+  co_return core::Result<void>();
+}
+
+std::string protection_step(const std::string& node) {
+  return fmt::format("node {}: close /mnt/clouduler, with all drives in it, to all users but root",
+                     node);
+}
+
+/// The plan has every node that is not known to be closed.
+ports::Task<ChangeResult> plan_protection(ApiCall& call) {
   CO_TRY_VOID(check_names(call.body, {}));
-  StorageModule& storage = *call.options.modules.storage;
-  const auto inventories = co_await storage.inventories();
+  const auto inventories = co_await call.options.modules.storage->inventories();
+  CephChange change;
+  for (const auto view = call.service.view(); const auto& [id, node] : view->nodes) {
+    if (!inventories.contains(node.name)) {
+      change.warnings.push_back(
+          fmt::format("node {} does not respond or runs an earlier release", node.name));
+    } else if (!inventories.at(node.name).is_drive_open) {
+      continue;
+    }
+    change.plan.push_back(protection_step(node.name));
+  }
+  co_return change;
+}
+
+ports::Task<core::Result<void>> apply_protection(ApiCall& call, CephChange change) {
   const container::StatePtr view = call.service.view();
   const StorageCall request{.kind = StorageCall::Kind::protect};
-  CephChange change;
   container::Words problems;
   for (const auto& entry : view->nodes) {
     const std::string& name = entry.second.name;
-    if (!inventories.contains(name)) {
-      change.warnings.push_back(fmt::format(
-          "node {} does not respond or runs an earlier release; repeat the command later", name));
-    } else if (inventories.at(name).is_drive_open) {
-      change.plan.push_back(fmt::format(
-          "node {}: close /mnt/clouduler, with all drives in it, to all users but root", name));
-      if (std::ranges::count(confirmed, change.plan.back()) == 0) continue;
-      const auto done = co_await call_storage<bool>(storage.context(), entry.first, request);
-      if (!done) problems.push_back(fmt::format("node {}: {}", name, done.error().context));
-    }
+    if (std::ranges::count(change.plan, protection_step(name)) == 0) continue;
+    const auto done =
+        co_await call_storage<bool>(call.options.modules.storage->context(), entry.first, request);
+    if (!done)
+      problems.push_back(fmt::format("node {} may still be open: {}", name, done.error().context));
   }
-  if (problems.empty()) co_return change;
-  co_return core::fail(Errc::conflict, fmt::to_string(fmt::join(problems, "; ")));
+  if (problems.empty()) co_return core::Result<void>();
+  co_return core::fail(Errc::conflict, fmt::to_string(fmt::join(problems, "; ")),
+                       "repeat the command when all nodes are up and run this release");
 }
 
-ChangeResult plan_forgetting(const container::CephRow& row) {
+ports::Task<ChangeResult> plan_forgetting(ApiCall& call) {
+  CO_TRY_VOID(check_names(call.body, {}));
+  const container::StatePtr view = call.service.view();
   CephChange change;
-  change.row.version = row.version;
-  change.plan = {"stop managing and monitoring the Ceph cluster " + row.fsid,
-                 "leave Ceph, its data and the drive as they are"};
+  change.row.version = view->ceph.version;
+  change.plan.push_back("stop managing and monitoring the Ceph cluster " + view->ceph.fsid);
+  change.plan.emplace_back("leave Ceph, its data and the drive as they are");
   change.event = "an operator made the cluster forget its storage";
-  return change;
+  co_return change;
 }
 
-ports::Task<ChangeResult> plan_storage_change(ApiCall& call, StorageChange change) {
+ports::Task<core::Result<void>> record_change(ApiCall& call, CephChange change) {
+  const container::SetCeph command{change.row, change.event, call.timers.wall_now()};
+  CO_TRY_VOID(co_await call.propose(command, "the storage"));
+  co_return core::Result<void>();
+}
+
+struct ChangeProcedure {
+  ports::Task<ChangeResult> (*plan)(ApiCall&);
+  ports::Task<core::Result<void>> (*apply)(ApiCall&, CephChange) = record_change;
+  bool needs_storage = true;
+};
+
+ChangeProcedure procedure_of(StorageChange change) {
   switch (change) {
-    case StorageChange::init: return plan_new_disks(call, true);
-    case StorageChange::add: return plan_new_disks(call, false);
-    case StorageChange::remove: return plan_disk_removal(call);
-    case StorageChange::replace: return plan_disk_replacement(call);
-    case StorageChange::wipe: return request_wipe(call, {});
-    case StorageChange::protect: return request_protection(call, {});
-    default: return plan_ceph_restart(call);
+    case StorageChange::init:
+      return {[](ApiCall& call) { return plan_new_disks(call, true); }, record_change, false};
+    case StorageChange::add: return {[](ApiCall& call) { return plan_new_disks(call, false); }};
+    case StorageChange::remove: return {plan_disk_removal};
+    case StorageChange::replace: return {plan_disk_replacement};
+    case StorageChange::restart: return {plan_ceph_restart};
+    case StorageChange::forget: return {plan_forgetting};
+    case StorageChange::wipe: return {plan_wipe, apply_wipe, false};
+    case StorageChange::protect: break;
   }
+  return {plan_protection, apply_protection, false};
 }
 
-ApiTask apply_storage_change(ApiCall& call, StorageChange kind, bool is_dry) {
+ApiTask apply_storage_change(ApiCall& call, ChangeProcedure procedure, bool is_dry) {
   const container::StatePtr view = call.service.view();
   CO_TRY_VOID(view->cluster.require(container::feature::kOwnStorage));
-  const bool needs_row =
-      kind != StorageChange::init && kind != StorageChange::wipe && kind != StorageChange::protect;
-  if (needs_row && !view->ceph.exists()) co_return no_storage();
+  if (procedure.needs_storage && !view->ceph.exists()) co_return no_storage();
   const ApiJson confirmed = call.body.value("plan", ApiJson());
   if (!confirmed.is_null() && !is_text_list(confirmed)) {
     co_return core::fail(Errc::invalid, "'plan' must be the list that a dry run has returned");
   }
   call.body.erase("plan");
-  ChangeResult change = plan_forgetting(view->ceph);
-  if (kind == StorageChange::forget) {
-    CO_TRY_VOID(check_names(call.body, {}));
-  } else {
-    change = co_await plan_storage_change(call, kind);
+  CO_TRY(const CephChange change, co_await procedure.plan(call));
+  if (!is_dry && !change.plan.empty()) {
+    if (!confirmed.is_null() && confirmed != change.plan) co_return plan_has_changed();
+    CO_TRY_VOID(co_await procedure.apply(call, change));
   }
-  if (!change) co_return tl::unexpected(change.error());
-  if (!is_dry && !change->plan.empty()) {
-    if (!confirmed.is_null() && confirmed != change->plan) co_return plan_has_changed();
-    const container::SetCeph command{change->row, change->event, call.timers.wall_now()};
-    if (kind == StorageChange::wipe) {
-      CO_TRY_VOID(co_await request_wipe(call, change->plan));
-    } else if (kind == StorageChange::protect) {
-      CO_TRY_VOID(co_await request_protection(call, change->plan));
-    } else {
-      CO_TRY_VOID(co_await call.propose(command, "the storage"));
-    }
-  }
-  co_return ApiJson{{"plan", change->plan}, {"warnings", change->warnings}};
+  co_return ApiJson{{"plan", change.plan}, {"warnings", change.warnings}};
 }
 
 /// Fails unless every reachable node that uses the storage has a gateway.
@@ -294,7 +316,7 @@ core::Result<void> check_gateways(const StorageModule::Progress& nodes) {
 
 core::Result<ApiTask> change_storage(ApiCall& call, StorageChange change) {
   TRY(const bool is_dry, call.parse_change());
-  return apply_storage_change(call, change, is_dry);
+  return apply_storage_change(call, procedure_of(change), is_dry);
 }
 
 ApiTask create_storage_bucket(ApiCall& call) {
