@@ -10,6 +10,7 @@ from conftest import BINARY, wait_for
 from container_cluster import PATIENCE_SEC
 from containers_test import cluster, healthy  # noqa: F401 (fixtures)
 from docker_host import IMAGE
+from stuck_docker_proxy import StuckDockerProxy
 
 DATABASE_IMAGE = "clouduler/database:1"
 
@@ -114,6 +115,34 @@ def test_a_new_directory_on_a_drive_gets_the_owner_mode_and_files_of_the_image(c
     wait_for("the second start", lambda: starts(cluster, "seeded.db.1") == 2)
     assert not (data / "seed.conf").exists()
     cluster.remove("seeded")
+
+
+def test_a_slow_copy_out_of_the_image_is_shown(cluster):
+    home = cluster.nodes["c"]
+    proxy, config = StuckDockerProxy(home.dir / "slow.sock", home.host.socket), json.loads(home.config.read_text())
+
+    def restart_with(socket):
+        assert home.terminate() == 0
+        home.config.write_text(json.dumps(config | {"docker": config["docker"] | {"socket": socket}}))
+        home.start()
+        cluster.wait_healthy()
+
+    def shows_copy():
+        return "copying the initial files of /data to drive shared" in home.run("stack", "ps", "slow", "--api", home.url)
+    restart_with(proxy.server_address)
+    proxy.may_create.clear()
+    try:
+        cluster.deploy("slow", COUNTER % (DATABASE_IMAGE, 1) + """\
+    volumes: ["drive:shared/slow/data:/data"]
+    deploy: {placement: {constraints: ["node.name == c"]}}
+""")
+        wait_for("the progress", shows_copy, PATIENCE_SEC)
+    finally:
+        proxy.may_create.set()
+    cluster.wait_running("slow.db.1")
+    assert not shows_copy()
+    cluster.remove("slow")
+    restart_with(config["docker"]["socket"])
 
 
 def test_a_missing_bind_directory_is_created_once_and_is_an_error_later(cluster, tmp_path):

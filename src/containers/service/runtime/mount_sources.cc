@@ -163,11 +163,9 @@ std::string MountSources::progress(const container::Run& run) const {
   return progress_.contains(run) ? progress_.at(run) : "";
 }
 
-Task<void> MountSources::report_while_wanted(container::Run run, Mount mount, std::string token) {
-  for (core::Time reported = ports_.timers.now(); is_wanted(run);) {
-    co_await ports_.timers.sleep_until(ports_.timers.now() + kSeedCheckInterval);
-    if (ports_.timers.now() < reported + kSeedReportInterval) continue;
-    reported = ports_.timers.now();
+Task<void> MountSources::report_copy(container::Run run, Mount mount, std::string token) {
+  for (;;) {
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kSeedReportInterval);
     const std::string count = ports_.files.seed_progress(mount.source, token);
     progress_[run] = fmt::format("copying the initial files of {} to drive {}{}{}", mount.target,
                                  mount.source, count.empty() ? "" : ": ", count);
@@ -175,13 +173,29 @@ Task<void> MountSources::report_while_wanted(container::Run run, Mount mount, st
   }
 }
 
+Task<void> MountSources::wait_until_unwanted(container::Run run) {
+  while (is_wanted(run)) {
+    co_await ports_.timers.sleep_until(ports_.timers.now() + kSeedCheckInterval);
+  }
+}
+
+/// Runs a step of a copy to a drive, and reports it meanwhile.
+Task<Result<void>> MountSources::with_progress(container::Run run, Mount mount, std::string token,
+                                               Task<Result<void>> step) {
+  auto reporting = report_copy(run, mount, token);
+  const auto first = co_await ports::first_of(std::move(step), std::move(reporting));
+  progress_.erase(run);
+  co_return std::get<0>(first);
+}
+
 /// Runs a copy to a drive for as long as the run is wanted. fenced: the copy was cancelled.
 Task<Result<void>> MountSources::follow_copy(container::Run run, Mount mount, std::string token,
                                              Task<Result<void>> copy) {
-  auto reporting = report_while_wanted(run, mount, token);
-  const auto first = co_await ports::first_of(std::move(copy), std::move(reporting));
-  progress_.erase(run);
+  auto copying = with_progress(run, mount, token, std::move(copy));
+  auto waiting = wait_until_unwanted(run);
+  const auto first = co_await ports::first_of(std::move(copying), std::move(waiting));
   if (first.index() == 0) co_return std::get<0>(first);
+  progress_.erase(run);
   // The deletion can take as long as the copy, and must not delay a drain.
   ports::spawn(ports_.executor, ports_.files.abort_seed(mount.source, mount.path, token));
   co_return core::fail(core::Errc::fenced,
@@ -195,7 +209,8 @@ Task<Result<void>> MountSources::seed(Seed from) {
   const std::string token = new_token();
   CO_TRY(const auto directory, co_await ports_.files.begin_seed(mount.source, mount.path, token));
   if (!directory) co_return Result<void>();
-  auto copied = co_await copy_from_image(from, *directory);
+  auto from_image = copy_from_image(from, *directory);
+  auto copied = co_await with_progress(from.run, mount, token, std::move(from_image));
   if (copied) {
     auto work = ports_.files.commit_seed(mount.source, mount.path, token);
     copied = co_await follow_copy(from.run, mount, token, std::move(work));

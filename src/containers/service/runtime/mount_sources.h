@@ -47,8 +47,11 @@ class MountSources {
                                                         container::VolumeSpec declared);
   ports::Task<core::Result<std::string>> prepare_subpath(container::StatePtr view, Seed from);
   std::string new_token();
-  ports::Task<void> report_while_wanted(container::Run run, container::Mount mount,
-                                        std::string token);
+  ports::Task<void> report_copy(container::Run run, container::Mount mount, std::string token);
+  ports::Task<void> wait_until_unwanted(container::Run run);
+  ports::Task<core::Result<void>> with_progress(container::Run run, container::Mount mount,
+                                                std::string token,
+                                                ports::Task<core::Result<void>> step);
   ports::Task<core::Result<void>> follow_copy(container::Run run, container::Mount mount,
                                               std::string token,
                                               ports::Task<core::Result<void>> copy);
