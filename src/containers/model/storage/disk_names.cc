@@ -24,11 +24,6 @@ std::string disk_choices(const CephMember& member, const CephReport& report,
 
 }  // namespace
 
-bool is_uuid(std::string_view text) {
-  return text.size() == kUuidBytes &&
-         text.find_first_not_of("0123456789abcdef-") == std::string_view::npos;
-}
-
 bool is_stable_name(const std::string& path) {
   if (!path.starts_with("/dev/")) return true;
   return path.rfind('/') > 4 && !path.starts_with("/dev/block/") &&

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include "base/core/result.h"
 #include "containers/model/storage/ceph_facts.h"
@@ -10,10 +9,6 @@
 // A disk is identified by the UUID in its label, because the kernel's names can change at any boot.
 
 namespace container {
-
-/// Whether the text can be a UUID in lowercase, as Ceph writes it.
-bool is_uuid(std::string_view text);
-inline constexpr std::size_t kUuidBytes = 36;
 
 /// Whether the path means the same disk after a reboot or a change of the cables.
 bool is_stable_name(const std::string& path);

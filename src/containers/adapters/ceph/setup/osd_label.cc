@@ -4,7 +4,7 @@
 
 #include <cstring>
 
-#include "containers/model/storage/disk_names.h"
+#include "base/core/encoding/uuid.h"
 
 namespace adapters {
 namespace {
@@ -16,8 +16,8 @@ constexpr std::string_view kFsidEntry("\x09\0\0\0ceph_fsid\x24\0\0\0", 17);
 std::string uuid_after(std::string_view label, std::string_view prefix) {
   const std::size_t at = label.find(prefix);
   if (at == std::string_view::npos) return "";
-  const std::string uuid(label.substr(at + prefix.size(), container::kUuidBytes));
-  return container::is_uuid(uuid) ? uuid : "";
+  const std::string uuid(label.substr(at + prefix.size(), core::kUuidTextBytes));
+  return core::is_uuid(uuid) ? uuid : "";
 }
 
 }  // namespace

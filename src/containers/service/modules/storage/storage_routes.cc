@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "base/core/encoding/uuid.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/storage/ceph_health.h"
-#include "containers/model/storage/disk_names.h"
 #include "containers/model/stream_stack/stream_stack.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
@@ -179,7 +179,7 @@ ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed
                          fmt::format("'{:.80}' names no device once the OSD is removed", device),
                          "name the disk's path, or the UUID in its label");
   }
-  if (!container::is_uuid(device)) CO_TRY_VOID(device_of_node(name, device));
+  if (!core::is_uuid(device)) CO_TRY_VOID(device_of_node(name, device));
   CO_TRY(const core::NodeId node, existing_node(*call.service.view(), name));
   if (call.service.view()->nodes.at(node).facts.newest_format <=
       container::feature::kOwnStorage.level) {
