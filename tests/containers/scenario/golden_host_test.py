@@ -86,7 +86,8 @@ def test_the_own_storage_is_mounted_again_and_not_set_up_again(release, docker_n
     wait_for("the quota to be set", lambda: int(os.getxattr(limited, "ceph.quota.max_bytes")) == QUOTA_BYTES)
     warning, = node.get("/v1/storage")["warnings"]
     assert "every local user of node a" in warning
-    node.post("/v1/storage/protect", {})
+    problems = node.post("/v1/storage/protect", {}, 409)["message"]  # The other nodes of the golden cluster do not run.
+    assert [name for name in "abc" if f"node {name} may still be open" in problems] == ["b", "c"]
     check_values(node, storage_values(node))
     assert f"blocklist {ADDRESSES['a']}:0/" in (node.dir / "files/ceph/blocklist").read_text()  # The release's own mount.
     wait_for("the new unit files", lambda: "update Ceph's systemd" in node.output())
