@@ -175,9 +175,12 @@ def test_swapped_disks_are_not_confused(lab):
     old, new = device("one"), device("two")
     admin.sh(f"clouduler storage add guest={old} --yes", timeout=900)
     guest.sh(f"mkdir -p files; echo intact >files/note; mke2fs -q -t ext4 -d files {new}")
-    guest.disks.reverse()
-    guest.shut_down("reboot")
-    lab.recover()
+    guest.disks = ["two", "one"] if old < new else ["one", "two"]
+    for _ in range(5):  # The kernel probes the disks concurrently, so their order decides the names only in most boots.
+        guest.shut_down("reboot")
+        lab.recover()
+        if device("one") == new:
+            break
     assert (device("one"), device("two")) == (new, old)
 
     disk, = next(host["disks"] for host in admin.json("storage status")["hosts"] if host["node"] == "guest")

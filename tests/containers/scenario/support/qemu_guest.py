@@ -33,7 +33,7 @@ def accelerator():
 class Guest:
     """A light guest runs only a shell, in place of systemd. qemu exits when the guest turns off or resets.
 
-    `disks` has the serial numbers of the SCSI disks, in the order in which the next boot finds them. They start blank."""
+    `disks` has the serial numbers of the SCSI disks, in the order of their addresses at the next boot. They start blank."""
 
     name = "guest"
 
