@@ -106,7 +106,7 @@ def test_a_daemon_that_dies_during_the_freeze_leaves_no_writer_frozen_or_replace
 
 
 @may_build_a_release
-def test_the_guard_of_an_earlier_release_is_replaced_for_a_freeze_and_keeps_its_containers(lab):
+def test_the_guard_of_an_earlier_release_is_replaced_by_one_that_freezes_and_keeps_its_containers(lab):
     node = lab.nodes["c"]
     lab.deploy("upgraded", json.dumps({"services": {"app": shell_service("sleep 9999 & wait", "drive:shared/upgraded:/data", on="c")}}))
     lab.wait_running("upgraded.app.1")
@@ -124,9 +124,10 @@ def test_the_guard_of_an_earlier_release_is_replaced_for_a_freeze_and_keeps_its_
         old, _ = guard()
     node.wait_ready()
     lab.wait_healthy()
-    assert guard()[0] == old
+    new, _ = guard()
+    assert new != old  # The old guard rejects the daemon's request for the watchdog's timeout.
     cli(lab, "volume", "backup", "--stack", "upgraded")
-    assert guard()[0] != old
+    assert guard()[0] == new
     assert set(node.containers()) == containers
 
 
