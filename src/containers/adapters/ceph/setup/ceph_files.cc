@@ -8,6 +8,7 @@
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/core/encoding/uuid.h"
 #include "containers/adapters/ceph/ceph_client.h"
 
 namespace adapters {
@@ -54,9 +55,9 @@ std::string find_other_ceph() {
     const auto names = list_directory(folder);
     if (names && !names->empty()) return folder + "/" + names->front();
   }
-  constexpr std::size_t kUuidLength = 36;  // cephadm names a folder after the fsid.
   for (const std::string& name : list_directory(kCephDataFolder).value_or(container::Words())) {
-    if (name.size() == kUuidLength) return fmt::format("{}/{}", kCephDataFolder, name);
+    // cephadm names a folder after the fsid.
+    if (name.size() == core::kUuidTextBytes) return fmt::format("{}/{}", kCephDataFolder, name);
   }
   return "";
 }
