@@ -54,8 +54,8 @@ CONTAINERS=tests/containers/scenario
 PARITY=$CONTAINERS/parity
 SCENARIO_GROUPS=(node cluster kafka containers network operations volumes go-suites librdkafka)
 LONG_PARTS=(variations crashes stores kafka applications go-suites librdkafka fuzz seeds-{streams,containers}-{1..4}
-  mutants-{streams,containers} network operations drives storage-debian-{12,13,unstable} machine volumes install
-  clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
+  mutants-{streams,containers} network operations drives storage-debian-{12,13,unstable} compose-applications machine
+  volumes install clone-debian-{12,13} docker-debian-{13,unstable} parity-debian-{12,13,unstable} upgrade arm64
   sanitize-{streams,containers} "${SCENARIO_GROUPS[@]/#/asan-}" "${SCENARIO_GROUPS[@]/#/tsan-}")
 
 need_earlier_daemons() {
@@ -74,7 +74,7 @@ scenario_group() {
     cluster | kafka) parallel_scenarios "$1" "tests/streams/scenario/$2" -m "$marks" --ignore=$OTHER_STORES --ignore=$APPLICATIONS ;;
     containers)
       need_earlier_daemons
-      parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CONTAINERS/{network,operations,parity,volumes,drives,storage,machine} ;;
+      parallel_scenarios "$1" tests/containers -m "$marks" --ignore=$CONTAINERS/{network,operations,parity,volumes,drives,storage,applications,machine} ;;
     network) need "${FIREWALL_PACKAGES[@]}"; parallel_scenarios "$1" $CONTAINERS/network -m "$marks" ;;
     operations) parallel_scenarios "$1" $CONTAINERS/operations $PARITY -m "$marks" -k "not all_projects" ;;
     volumes) parallel_scenarios "$1" $CONTAINERS/{volumes,drives,storage} -m "$marks and not ceph" ;;
@@ -145,6 +145,11 @@ long_part() {
     operations | volumes) SCENARIO_WORKERS=${SCENARIO_WORKERS:-1} parallel_scenarios release "$CONTAINERS/$1" -m long ;;
     drives) need "${CEPH_PACKAGES[@]}"; scenarios release $CONTAINERS/drives -m long ;;
     storage-*) need_storage_root "${1#storage-}"; make_packages; scenarios release $CONTAINERS/storage -m long -k "${1#storage-}" ;;
+    compose-applications)
+      need_storage_root debian-12
+      need_application_image
+      make_packages
+      scenarios release $CONTAINERS/applications -m long ;;
     machine) need_machine_root; make_packages; scenarios release $CONTAINERS/machine -m long ;;
     install) test_install ;;
     clone-*) need_root "${1#clone-}"; scenarios release tests/main/scenario/install_test.py -m long -k "clone and ${1#clone-}" ;;

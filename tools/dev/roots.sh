@@ -85,6 +85,18 @@ need_base_image() {
   mv $file.making $file
 }
 
+# The base of the images in tests/containers/scenario/applications. No test needs PostgreSQL's JIT compiler, which is large.
+need_application_image() {
+  local file=build/tools/roots/applications-image.tar
+  if [ -e $file ]; then return; fi
+  say "installing PostgreSQL, Redis, RabbitMQ, nginx and PHP in $file"
+  bootstrap bookworm $file.making --format=tar \
+    --include={postgresql,redis-server,rabbitmq-server,nginx-light,php-{fpm,cli,sqlite3,pgsql,redis,amqp},busybox} \
+    --dpkgopt=path-exclude={'/usr/share/'{doc,locale}'/*','*/libLLVM*','*/libz3*','*/bitcode/*'} \
+    --customize-hook="rm -r \$1/var/lib/postgresql/*"
+  mv $file.making $file
+}
+
 # need_root debian-12|debian-13|debian-unstable: a minimal system with systemd and Docker, and with
 # none of the build's packages. Test hosts run on a copy of it.
 need_root() {
