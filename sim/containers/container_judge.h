@@ -9,6 +9,10 @@
 
 namespace sim {
 
+/// A workload gives this label to the services that it means to share a path. They may use the path
+/// together on one node, and their read-only mounts count like writable ones.
+inline constexpr const char* kGroupLabel = "sim.group";
+
 using ContainerHosts = std::vector<std::unique_ptr<ContainerHost>>;
 
 /// Two containers that could write to the same path of a replicated drive at the same time, on one

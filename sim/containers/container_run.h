@@ -120,6 +120,7 @@ class ContainerRun {
 
   // Updates, restarts and one-off runs, rollout/rollout_workload.cc.
   void add_rollout_images(SimMachine& machine);
+  void draw_group(const std::string& name, container::StackSpec& stack);
   void draw_compose_defaults(container::StackSpec& stack);
   void add_update_options(container::StackSpec& stack);
   container::StackSpec draw_app();

@@ -4,6 +4,7 @@
 
 #include "containers/model/uploads/upload_refs.h"
 #include "sim/base/draw.h"
+#include "sim/containers/container_judge.h"
 #include "sim/containers/container_run.h"
 
 namespace sim {
@@ -89,6 +90,7 @@ StackSpec ContainerRun::draw_stack(const std::string& name) {
     stack.services["local"] = local;
   }
   draw_compose_defaults(stack);
+  draw_group(name, stack);
   add_update_options(stack);
   add_networks(name, stack);
   return stack;
@@ -104,6 +106,34 @@ void ContainerRun::draw_compose_defaults(StackSpec& stack) {
   for (auto& [name, spec] : stack.services) {
     for (container::Dependency& dependency : spec.depends_on)
       dependency.restarts = chance_.chance(50);
+  }
+}
+
+/// Gives the writer's path further users. Each deploy draws again, so members also come and go.
+void ContainerRun::draw_group(const std::string& name, StackSpec& stack) {
+  if (!newest_view()->cluster.supports(container::feature::kFailoverGroups) || chance_.chance(35)) {
+    return;
+  }
+  count("group");
+  stack.resolved = container::resolve_behavior({.has_compose_defaults = stack.has_compose_defaults,
+                                                .is_swarm = stack.is_swarm,
+                                                .has_failover_defaults = true});
+  stack.services.at("writer").labels[kGroupLabel] = name;
+  const auto join = [&](const std::string& member, const char* image) -> ServiceSpec& {
+    ServiceSpec& spec = stack.services[member] = service(member, image);
+    spec.labels[kGroupLabel] = name;
+    spec.environment["VERSION"] = std::to_string(chance_.below(2));
+    spec.mounts.push_back(on_drive("shared", chance_.chance(70) ? name : name + "/part"));
+    if (chance_.chance(50)) spec.stop_grace_ms = 50 + chance_.below(8000);
+    return spec;
+  };
+  if (chance_.chance(70)) join(chance_.chance(70) ? "worker" : "renamed", "stubborn");
+  if (chance_.chance(40)) join("init", "job").restart.when = container::RestartWhen::failed;
+  if (chance_.chance(70)) {
+    ServiceSpec& reader = join("reader", chance_.chance(50) ? "stubborn" : "good");
+    reader.mounts.back().read_only = true;
+    reader.replicas = static_cast<std::uint32_t>(1 + chance_.below(2));
+    if (chance_.chance(50)) reader.depends_on.push_back({.service = "writer"});
   }
 }
 

@@ -142,7 +142,7 @@ Task<Result<void>> SimEngine::stop(std::string id, std::string /*signal*/, core:
   // Without the engine's word nothing is confirmed, whatever became of the container.
   if (sent && co_await ends_by(id, kill_at)) co_return Result<void>();
   std::function<Result<void>()> kill = [&machine = machine_, id] {
-    machine.end(id, 137, ports::EndedBy::engine);
+    machine.end(id, 137, ports::EndedBy::stop_request);
     if (machine.is_running(id)) return Result<void>(fail(Errc::unknown, "it does not end"));
     return Result<void>();
   };

@@ -264,7 +264,7 @@ core::Result<void> SimMachine::signal(const std::string& id) {
   const SimProgram program = program_of(containers_.at(id));
   if (program.ignores_signals) return {};
   later(id, program.stops_after,
-        [this, id](Container&) { end(id, kTerminated, ports::EndedBy::engine); });
+        [this, id](Container&) { end(id, kTerminated, ports::EndedBy::stop_request); });
   return {};
 }
 

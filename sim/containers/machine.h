@@ -116,6 +116,10 @@ class SimMachine {
     end(id, exit_code, ports::EndedBy::itself);
   }
 
+  /// Like `docker stop` and `docker start`.
+  void stop_as_user(const std::string& id) { end(id, 0, ports::EndedBy::stop_request); }
+  core::Result<void> start_as_user(const std::string& id) { return start(id); }
+
   /// Makes the health check of a running container fail from now on.
   void make_unhealthy(const std::string& id);
 

@@ -51,6 +51,7 @@ ApiJson with_short_cells(ApiJson instances) {
   constexpr std::string_view kDigest = "sha256:";
   for (ApiJson& row : instances) {
     row["ports"] = compact_ports(row["ports"]);
+    if (row.contains("total_restarts")) row["restarts"] = row["total_restarts"];
     row["age"] = age_cell(row["placed_at"]);
     if (auto* id = row["container"].get_ptr<std::string*>()) *id = id->substr(0, kShortId);
     auto* image = row["image"].get_ptr<std::string*>();

@@ -37,6 +37,7 @@ const char* applies_to_name(AppliesTo applies_to) {
     case AppliesTo::single_node_networks: return "single_node_networks";
     case AppliesTo::host_ports: return "host_ports";
     case AppliesTo::several_nodes: return "several_nodes";
+    case AppliesTo::unplaced_paths: return "several_nodes";
     default: return "any_network";
   }
 }
@@ -79,8 +80,12 @@ core::Result<std::string> check_project(ComposeOptions options, Findings& findin
   Json messages = Json::array();
   std::set<int> network_lines;
   for (const Message& message : parsed.messages) {
+    if (message.applies_to == AppliesTo::without_groups) continue;
     messages.push_back(json_of(project, message));
-    if (message.applies_to == AppliesTo::several_nodes) continue;
+    if (message.applies_to == AppliesTo::several_nodes ||
+        message.applies_to == AppliesTo::unplaced_paths) {
+      continue;
+    }
     if (message.applies_to == AppliesTo::single_node_networks ||
         message.applies_to == AppliesTo::host_ports) {
       if (message.file.empty()) network_lines.insert(message.line);

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -109,7 +110,7 @@ AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
     if (!deploying.told.contains(warning)) say(warning + "\n");
   }
   deploying.binds.print_choices(answer);
-  const int status = call.show(answer, dry_run_text);
+  const int status = show_with_survival(call, answer, dry_run_text(answer));
   co_return answer.value("refusal", ApiJson()).is_string() ? kUsage : status;
 }
 
@@ -120,7 +121,11 @@ AdminTask conclude_deploy(AdminCall& call, ApiJson stack) {
   CO_TRY_VOID(co_await await_open_ports(call.client, json_field::text(stack, "name")));
   const DeploySummary summary = summarize_deploy(stack);
   say(summary.notes);
-  co_return call.show(stack, summary.verdict);
+  // The nodes have now reported the volumes of the images. Earlier releases lack the route.
+  const auto survival =
+      co_await call.client.get(stack_target(json_field::text(stack, "name")) + "/survival");
+  if (survival) stack["survival"] = *survival;
+  co_return show_with_survival(call, stack, summary.verdict);
 }
 
 AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
@@ -132,9 +137,10 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
   print_volume_changes(accepted);
   if (accepted.value("stopped", false)) {
     deploying.binds.print_choices(accepted);
-    co_return call.show(accepted, fmt::format("{0} is deployed and stays stopped; run `clouduler "
-                                              "stack start {0}` to start it\n",
-                                              deploying.name));
+    co_return show_with_survival(call, accepted,
+                                 fmt::format("{0} is deployed and stays stopped; run `clouduler "
+                                             "stack start {0}` to start it\n",
+                                             deploying.name));
   }
   InstanceWait wait = wait_for_stack(deploying.name, accepted, deadline);
   if (!deploying.wait.waits) {
@@ -142,7 +148,7 @@ AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
       CO_TRY_VOID(co_await deploying.binds.await(call, wait, false));
     }
     deploying.binds.print_choices(accepted);
-    co_return call.show(accepted, deploying.name + " is deployed\n");
+    co_return show_with_survival(call, accepted, deploying.name + " is deployed\n");
   }
   const auto up = co_await deploying.binds.await(call, wait, true);
   // The files that a volume has kept may be the reason why an instance fails.
@@ -198,13 +204,16 @@ core::Result<bool> accepts_large_sources(const Endpoints& nodes) {
 }
 
 /// Checks the format level here, because a node of an earlier release ignores the field.
-core::Result<void> add_compose_defaults(const Flags& flags, const Endpoints& nodes, ApiJson& body) {
-  if (!flags.is_set("compose-defaults")) return {};
-  TRY(const bool is_on, flags.on("compose-defaults"));
-  body["compose_defaults"] = is_on;
+core::Result<void> add_mode(const Flags& flags, const Endpoints& nodes, std::string name,
+                            const cluster::Feature& feature, ApiJson& body) {
+  if (!flags.is_set(name)) return {};
+  TRY(const bool is_on, flags.on(name));
+  const std::string flag = "--" + name;
+  std::ranges::replace(name, '-', '_');
+  body[name] = is_on;
   if (!is_on) return {};
   TRY(const std::uint32_t level, read_format_level(nodes));
-  return container::feature::kComposeParity.named("--compose-defaults").require(level);
+  return feature.named(flag).require(level);
 }
 
 core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const std::string& name) {
@@ -252,7 +261,11 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOp
   say(project.notice);
   TRY(deploying.body, read_stack(project, deploying.told));
   deploying.body.update(volume_choice_fields(flags));
-  TRY_VOID(add_compose_defaults(flags, deploying.wish.nodes, deploying.body));
+  TRY_VOID(add_mode(flags, api.nodes, "compose-defaults", container::feature::kComposeParity,
+                    deploying.body));
+  TRY_VOID(add_mode(flags, api.nodes, "failover-defaults", container::feature::kFailoverGroups,
+                    deploying.body));
+  TRY_VOID(add_force(flags, deploying.body));
   if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
   deploying.binds =
       DeployBinds(deploying.name, flags, project.parsed.spec, project.files.streamed());
@@ -364,6 +377,10 @@ std::vector<FlagSpec> deploy_flags() {
   flags.push_back({"compose-defaults", "", "",
                    "Give a stack from an earlier release the docker compose defaults that new "
                    "stacks have; later deploys keep them"});
+  flags.push_back({"failover-defaults", "", "",
+                   "Give a stack from an earlier release the groups, stable host names and other "
+                   "failover defaults that new stacks have; later deploys keep them"});
+  flags.push_back(force_flag());
   for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
   flags.push_back(
       {"dry-run", "", "", "Show the effect on services and volumes, and change nothing"});
@@ -381,7 +398,7 @@ int deploy_stack(const Invocation& invocation, const AdminOptions& api) {
 
 std::string stack_table(const ApiJson& answer) {
   return table_of(answer["stacks"], {"name", "service_count", "instance_count", "up", "deployed_at",
-                                     "stopped", "compose_defaults"});
+                                     "stopped", "compose_defaults", "failover_defaults"});
 }
 
 std::vector<CommandSpec> stack_commands() {

@@ -59,6 +59,13 @@ class Consensus {
   virtual Task<core::Result<void>> set_vote(core::NodeId node, bool votes) = 0;
   virtual Task<core::Result<void>> remove(core::NodeId node) = 0;
 
+  /// Whether this member's disk has room for more than the log's reserve.
+  virtual Task<core::Result<bool>> has_room() = 0;
+
+  /// Makes a leader step down, so that the other voters campaign first. Any other member ignores
+  /// it.
+  virtual void resign() = 0;
+
   /// How far the log of each other member is known to reach, of the leader's; empty otherwise.
   /// For judging who has caught up before it gets a vote (rule Q47).
   struct Progress {

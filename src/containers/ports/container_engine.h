@@ -81,6 +81,8 @@ struct ContainerConfig {
   std::uint64_t pids = 0;
   std::string log_driver;
   std::map<std::string, std::string> log_options;
+  /// If neither `log_options` nor the engine's configuration limits a json-file log, it is rotated.
+  bool rotates_logs = false;
   std::string cgroup_parent;  // Empty: the engine's own.
   container::EngineOptions options;
   bool operator==(const ContainerConfig&) const = default;
@@ -107,8 +109,10 @@ struct ContainerSeen {
 /// Who ended a container that has exited, as far as the engine's present process knows.
 enum class EndedBy : std::uint8_t {
   itself,
-  engine,   // It was told to stop, or went down with an earlier process of the engine.
-  unknown,  // That was too long ago.
+  engine,         // It was told to stop, or went down with an earlier process of the engine.
+  unknown,        // That was too long ago.
+  stop_request,   // The engine has completed a request to stop it, or is shutting down.
+  out_of_memory,  // It ended by itself, after the OOM killer had struck in it.
 };
 
 struct NetworkConfig {

@@ -18,6 +18,7 @@ ports::Task<void> log_cluster_warnings(ContainerService& node,
     if (view->cluster.identity.is_known()) {
       for (auto& warning : timing_warnings(view->settings, view->stacks)) now.insert(warning);
       for (auto& warning : voter_warnings(*view)) now.insert(warning);
+      for (auto& warning : disk_warnings(*view)) now.insert(warning);
       for (auto& warning : network_warnings(*view)) now.insert(warning);
       now.insert(view->ceph.warnings.begin(), view->ceph.warnings.end());
     }

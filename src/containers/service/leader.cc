@@ -15,6 +15,7 @@
 #include "containers/model/quorum/timing.h"
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/state/features.h"
+#include "containers/model/state/voters.h"
 
 namespace drivers {
 
@@ -29,6 +30,8 @@ namespace {
 
 // In one go; the next look goes on.
 constexpr std::size_t kMostCommands = 1000;
+// If the other voters cannot win an election, resignations must not keep the cluster leaderless.
+constexpr core::Time kResignationPause = std::chrono::seconds(15);
 constexpr core::Time kGroupAgain = std::chrono::seconds(1);
 
 }  // namespace
@@ -88,6 +91,12 @@ Task<void> Leader::rule(LeadPtr lead) {
     // The wake-up that its own commands bring comes before it waits.
     const bool has_changed = co_await decide(lead);
     if (has_changed) continue;
+    if (should_resign(*proposer_.view(), options_.node) &&
+        ports_.timers.now() >= next_resignation_) {
+      log_warning("this node's disk is full, so it hands the leadership over");
+      next_resignation_ = ports_.timers.now() + kResignationPause;
+      ports_.consensus.resign();
+    }
     co_await ports::first_of(
         woken_.wait(), ports_.timers.sleep_until(ports_.timers.now() + container::kWatchInterval));
   }

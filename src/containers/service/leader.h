@@ -88,6 +88,7 @@ class Leader {
   const Pulse& pulse_;
   StorageFences& fences_;
   Options options_;
+  core::Time next_resignation_{};
   LeadPtr lead_;
   std::map<container::Run, ContainerStatus::Handover> handovers_;
   ports::Signal woken_;

@@ -333,6 +333,13 @@ container::NodeFacts ContainerNode::facts() const {
   if (ports_.guard != nullptr && view->cluster.supports(container::feature::kWatchdogWait)) {
     facts.watchdog_ms = core::ms_of(ports_.guard->watchdog_timeout());
   }
+  if (life() && view->nodes.contains(options_.node)) {
+    facts.reported_since = view->nodes.at(options_.node).facts.reported_since;
+    const core::Index started = latest_start(*view);
+    if (started > facts.reported_since && reconciler_.has_current_reports()) {
+      facts.reported_since = started;
+    }
+  }
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();
   facts.has_stuck_run = reconciler_.has_stuck_run();

@@ -191,7 +191,7 @@ TEST_P(ContainerEngineContract, ItTellsWhoEndedAContainer) {
   const auto both = run(engine().endings({ended, stopped}));
   ASSERT_TRUE(both) << both.error().context;
   EXPECT_EQ(both->at(ended), ports::EndedBy::itself);
-  EXPECT_EQ(both->at(stopped), ports::EndedBy::engine);
+  EXPECT_EQ(both->at(stopped), ports::EndedBy::stop_request);
 }
 
 TEST_P(ContainerEngineContract, AContainerHasTheIdOfItsImage) {

@@ -31,6 +31,13 @@ using ports::Task;
 
 namespace {
 
+constexpr const char* kJsonLogDriver = "json-file";
+// The defaults of Docker's `local` logging driver.
+constexpr const char* kRotatedLogSize = "20m";
+constexpr const char* kRotatedLogFiles = "5";
+// Docker's logging defaults change only when it restarts. This spares a deploy most of the checks.
+constexpr core::Time kLogDefaultsAge = std::chrono::seconds(10);
+
 // A list of events that says nothing for so long may be one that hangs: whoever waits looks again.
 constexpr core::Time kEventPatience = std::chrono::minutes(5);
 
@@ -83,8 +90,9 @@ Task<Result<std::map<std::string, ports::EndedBy>>> DockerEngine::endings(
     std::vector<std::string> ids) {
   std::map<std::string, ports::EndedBy> endings;
   if (ids.empty()) co_return endings;
-  const nlohmann::json which{
-      {"type", {"container"}}, {"container", ids}, {"event", {"start", "kill", "die"}}};
+  const nlohmann::json which{{"type", {"container"}},
+                             {"container", ids},
+                             {"event", {"start", "kill", "die", "stop", "oom"}}};
   CO_TRY(const std::string events, co_await past_events(encoded(which.dump())));
   endings = endings_in(events, ids);
   if (endings.size() == ids.size()) co_return endings;
@@ -148,7 +156,29 @@ Task<Result<std::unique_ptr<ports::OpenLog>>> DockerEngine::open_log(std::string
 
 // ---- containers --------------------------------------------------------------------------------
 
+/// Docker reveals its default logging options only in a container that it has created.
 Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
+  const bool is_default = config.log_driver.empty();
+  const bool may_rotate = config.rotates_logs && !config.log_options.contains("max-size") &&
+                          (is_default || config.log_driver == kJsonLogDriver);
+  if (!may_rotate) co_return co_await create_as_given(std::move(config));
+  if (!is_default || clock_.now() >= unrotated_until_) {
+    CO_TRY(std::string id, co_await create_as_given(config));
+    const auto created = co_await api_.ask(HttpMethod::get, "/containers/" + encoded(id) + "/json",
+                                           std::string(), ports::kLookLimit);
+    if (created && !has_unlimited_log(created->body)) co_return id;
+    const auto removed = co_await remove(id);
+    if (!removed) co_return fail(Errc::unknown, removed.error().context);
+    CO_TRY_VOID(created);
+    if (is_default) unrotated_until_ = clock_.now() + kLogDefaultsAge;
+  }
+  config.log_driver = kJsonLogDriver;
+  config.log_options["max-size"] = kRotatedLogSize;
+  config.log_options.try_emplace("max-file", kRotatedLogFiles);
+  co_return co_await create_as_given(std::move(config));
+}
+
+Task<Result<std::string>> DockerEngine::create_as_given(ports::ContainerConfig config) {
   std::string target = "/containers/create";
   if (!config.name.empty()) target += "?name=" + encoded(config.name);
   std::string body = create_body(config);

@@ -58,6 +58,7 @@ class DockerEngine final : public ports::ContainerEngine {
       cluster_login;
 
  private:
+  ports::Task<core::Result<std::string>> create_as_given(ports::ContainerConfig config);
   ports::Task<core::Result<void>> fetch(std::string image);
   /// Sends the stop signal, and SIGKILL after `grace`. Returns once the process has exited.
   ports::Task<core::Result<void>> terminate(std::string id, std::string signal, core::Time grace);
@@ -71,6 +72,7 @@ class DockerEngine final : public ports::ContainerEngine {
   DockerApi api_;
   const std::string config_path_;
   AsioTimers clock_;
+  core::Time unrotated_until_{};  // Until then, Docker's default log is known to have no limit.
   VolumeGrowth growth_{api_, clock_};
   std::weak_ptr<bool> network_turn_;  // Held by the frame that makes a network.
   std::uint64_t events_since_ns_;     // Later ones were not told yet. Docker keeps the last 256.

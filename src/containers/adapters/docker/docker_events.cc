@@ -53,18 +53,24 @@ std::map<std::string, EndedBy> endings_in(const std::string& events,
   std::set<std::string> told;  // To end, since they were started last.
   std::set<std::string> started;
   std::set<std::string> died;
+  std::set<std::string> stopped;
+  std::set<std::string> starved;
   for (const Json& event : parse_events(events)) {
     const Json& actor = event["Actor"];
     const std::string id = actor.value("ID", "");
     if (std::find(ids.begin(), ids.end(), id) == ids.end()) continue;
     const std::string what = event.value("Action", "");
     if (what == "start") {
-      told.erase(id);
+      for (std::set<std::string>* since_start : {&told, &stopped, &starved}) since_start->erase(id);
       endings.erase(id);
       started.insert(id);
     } else if (what == "kill") {
       const Json about = actor.value("Attributes", Json::object());
       if (!is_news(about.value("signal", ""))) told.insert(id);
+    } else if (what == "stop") {
+      stopped.insert(id);
+    } else if (what == "oom") {
+      starved.insert(id);
     } else if (what == "die") {
       endings[id] = told.contains(id) ? EndedBy::engine : EndedBy::itself;
       died.insert(id);
@@ -74,6 +80,11 @@ std::map<std::string, EndedBy> endings_in(const std::string& events,
   // container has also seen it exit.
   for (const std::string& id : started) {
     if (!died.contains(id)) endings[id] = told.contains(id) ? EndedBy::engine : EndedBy::itself;
+  }
+  // Docker logs `stop` before or after `die`, depending on its version.
+  for (auto& [id, by] : endings) {
+    if (by == EndedBy::engine && stopped.contains(id)) by = EndedBy::stop_request;
+    if (by == EndedBy::itself && starved.contains(id)) by = EndedBy::out_of_memory;
   }
   return endings;
 }

@@ -359,4 +359,11 @@ ImageName split_image(std::string_view image) {
   return {std::string(image.substr(0, colon)), std::string(image.substr(colon + 1))};
 }
 
+bool has_unlimited_log(const std::string& inspected) {
+  const Json container = core::json_or_null<Json>(inspected);
+  const Json::json_pointer type("/HostConfig/LogConfig/Type");
+  return container.contains(type) && container.at(type) == "json-file" &&
+         !container.contains(Json::json_pointer("/HostConfig/LogConfig/Config/max-size"));
+}
+
 }  // namespace adapters

@@ -62,4 +62,7 @@ struct ImageName {
 };
 ImageName split_image(std::string_view image);
 
+/// Whether an inspected container has a json-file log that is never rotated.
+bool has_unlimited_log(const std::string& inspected);
+
 }  // namespace adapters

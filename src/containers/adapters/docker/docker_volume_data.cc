@@ -9,6 +9,11 @@ using container::StorageState;
 
 ports::Task<core::Result<StorageState>> DockerVolumeData::describe(container::Storage storage,
                                                                    const ContainerMounts& mounts) {
+  if (storage.is_host_path()) {
+    CO_TRY(const PathState path, co_await files_.inspect_host_path(storage.path));
+    co_return StorageState{
+        .exists = path.exists, .is_empty = path.is_empty, .is_file = path.is_file};
+  }
   if (!storage.drive.empty()) {
     CO_TRY(const PathState path, co_await files_.inspect(storage.drive, storage.path));
     co_return StorageState{.exists = path.exists,

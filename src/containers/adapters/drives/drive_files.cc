@@ -135,6 +135,13 @@ ports::Task<core::Result<PathState>> DriveFiles::inspect_local(std::string path)
   co_return co_await std::move(looking);
 }
 
+ports::Task<core::Result<PathState>> DriveFiles::inspect_host_path(std::string path) {
+  constexpr core::Time kTimeout = std::chrono::seconds(3);  // Shorter than a deploy waits.
+  const DriveRequest request{.operation = DriveOperation::inspect, .path = path};
+  CO_TRY(const DriveResponse response, co_await binder_for(path).call(request, kTimeout));
+  co_return response.path;
+}
+
 ports::Task<core::Result<std::string>> DriveFiles::upload_digest(std::string drive,
                                                                  std::string path) {
   const DriveRequest request{.operation = DriveOperation::upload_digest, .path = path};

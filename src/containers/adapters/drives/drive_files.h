@@ -44,6 +44,8 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   ports::Task<core::Result<PathState>> inspect(std::string drive, std::string path);
   /// For an absolute path on a local disk.
   ports::Task<core::Result<PathState>> inspect_local(std::string path);
+  /// For any absolute path. unknown: its mount hangs.
+  ports::Task<core::Result<PathState>> inspect_host_path(std::string path);
   /// See VolumeData::upload_digest(). Without a drive, the path is absolute and on a local disk.
   ports::Task<core::Result<std::string>> upload_digest(std::string drive, std::string path);
 

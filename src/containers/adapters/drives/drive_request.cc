@@ -67,7 +67,8 @@ core::Result<void> serve_subpath(const DriveRequest& request, DriveResponse& res
 }
 
 core::Result<void> serve_inspection(const DriveRequest& request, DriveResponse& response) {
-  TRY_VOID(read_drive_id(request.root));  // A bare mount point proves nothing about the drive.
+  // A bare mount point proves nothing about the drive.
+  if (!request.root.empty()) TRY_VOID(read_drive_id(request.root));
   TRY(response.path, inspect_path(request.root + "/" + request.path));
   return {};
 }

@@ -142,6 +142,14 @@ std::vector<ports::Consensus::Progress> RaftLog::progress() const {
   return parts_->bulletin.progress();
 }
 
+Task<core::Result<bool>> RaftLog::has_room() {
+  return parts_->has_room();
+}
+
+void RaftLog::resign() {
+  parts_->runner->post([](RaftMember& member) { member.resign(); });
+}
+
 void RaftLog::on_change(std::function<void()> listener) {
   parts_->listener = std::move(listener);
 }

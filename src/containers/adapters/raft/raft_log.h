@@ -66,6 +66,8 @@ class RaftLog final : public ports::CommandLog, public ports::Consensus {
   ports::Task<core::Result<void>> add(core::NodeId node, std::string address) override;
   ports::Task<core::Result<void>> set_vote(core::NodeId node, bool votes) override;
   ports::Task<core::Result<void>> remove(core::NodeId node) override;
+  ports::Task<core::Result<bool>> has_room() override;
+  void resign() override;
   std::vector<Progress> progress() const override;
 
  private:

@@ -48,6 +48,9 @@ class RaftMember {
   enum class Change : std::uint8_t { add, give_vote, take_vote, remove };
   void change(Change what, core::NodeId node, const std::string& address, Answer<void> answer);
 
+  /// See Consensus::resign().
+  void resign();
+
   /// All but `committed` and `alive_at`.
   ports::Standing standing() const;
   std::vector<ports::Consensus::Progress> progress() const;

@@ -61,6 +61,10 @@ ports::Standing RaftMember::standing() const {
   return standing;
 }
 
+void RaftMember::resign() {
+  if (replica_.is_alive() && standing().is_leader) replica_.resign();
+}
+
 std::vector<ports::Consensus::Progress> RaftMember::progress() const {
   std::vector<ports::Consensus::Progress> all;
   if (!leads()) return all;

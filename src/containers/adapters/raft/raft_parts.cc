@@ -150,6 +150,13 @@ Task<bool> RaftLog::Parts::reach(Index index) {
   co_return log.last() >= index;
 }
 
+Task<core::Result<bool>> RaftLog::Parts::has_room() {
+  auto begin = [place = runner.get()](RaftMember&, const RaftMember::Answer<bool>& answer) {
+    answer(place->has_room());
+  };
+  return ask_member<bool>(std::move(begin));
+}
+
 Task<core::Result<void>> RaftLog::Parts::change(RaftMember::Change what, NodeId node,
                                                 std::string address) {
   auto begin = [what, node, address = std::move(address)](RaftMember& member,

@@ -32,6 +32,7 @@ struct RaftLog::Parts {
   /// Waits until this node has the entry; false if it takes too long.
   ports::Task<bool> reach(core::Index index);
 
+  ports::Task<core::Result<bool>> has_room();
   ports::Task<core::Result<void>> change(RaftMember::Change what, core::NodeId node,
                                          std::string address);
 

@@ -1,5 +1,6 @@
 #include "containers/cli/releases/release_wait.h"
 
+#include <cstdio>
 #include <set>
 #include <utility>
 
@@ -64,6 +65,25 @@ InstanceWait wait_for_change(const std::string& stack, std::uint64_t index,
 
 InstanceFilter instances_of_service(const std::string& service_id) {
   return [service_id](const std::string& id) { return id.substr(0, id.rfind('.')) == service_id; };
+}
+
+FlagSpec force_flag() {
+  return without_variable(
+      {"force", "", "", "Stop a running service even if its replacement fits on no node"});
+}
+
+core::Result<void> add_force(const Flags& flags, ApiJson& body) {
+  TRY(const bool is_forced, flags.on("force"));
+  if (is_forced) body["force"] = true;
+  return {};
+}
+
+int show_with_survival(AdminCall& call, const ApiJson& response, const std::string& text) {
+  const int status = call.show(response, text);
+  if (!response.contains("survival")) return status;
+  (void)std::fflush(stdout);
+  tell("{}\n", json_field::text(response["survival"], "text"));
+  return status;
 }
 
 }  // namespace app

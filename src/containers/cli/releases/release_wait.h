@@ -33,4 +33,11 @@ InstanceWait wait_for_change(const std::string& stack, std::uint64_t index,
 /// Selects the instances of STACK.SERVICE.
 InstanceFilter instances_of_service(const std::string& service_id);
 
+/// `--force` of a deploy or a rollback, and its field in the request.
+FlagSpec force_flag();
+core::Result<void> add_force(const Flags& flags, ApiJson& body);
+
+/// Like AdminCall::show(), and then prints the line of the response's `survival` to stderr.
+int show_with_survival(AdminCall& call, const ApiJson& response, const std::string& text);
+
 }  // namespace app

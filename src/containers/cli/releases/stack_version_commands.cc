@@ -77,12 +77,13 @@ AdminTask roll_back_stack(AdminCall& call) {
     }
     body["version"] = *version;
   }
+  CO_TRY_VOID(add_force(call.flags, body));
   CO_TRY(const bool is_dry_run, call.flags.on("dry-run"));
   if (is_dry_run) body["dry_run"] = true;
   CO_TRY(const ApiJson response,
          co_await submit_rollback(call.client, deadline, stack, std::move(body)));
   print_release_warnings(response);
-  if (is_dry_run) co_return call.show(response, dry_run_text);
+  if (is_dry_run) co_return show_with_survival(call, response, dry_run_text(response));
   print_volume_changes(response);
   if (options.waits) {
     const InstanceFilter all = [](const std::string&) { return true; };
@@ -91,9 +92,10 @@ AdminTask roll_back_stack(AdminCall& call) {
     wait.is_release = true;
     CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
   }
-  co_return call.show(response, fmt::format("{} is {} back to version {}\n", stack,
-                                            options.waits ? "rolled" : "rolling",
-                                            json_field::number(response, "restores")));
+  co_return show_with_survival(
+      call, response,
+      fmt::format("{} is {} back to version {}\n", stack, options.waits ? "rolled" : "rolling",
+                  json_field::number(response, "restores")));
 }
 
 int show_stack_history(const Invocation& invocation) {
@@ -119,6 +121,7 @@ CommandSpec stack_rollback_command() {
   flags.insert(flags.begin(),
                without_variable({"dry-run", "", "",
                                  "Show the effect on services and volumes, and change nothing"}));
+  flags.push_back(force_flag());
   return {.path = "stack rollback",
           .summary = "Return a stack to an earlier version",
           .arguments = {"NAME", "VERSION?"},

@@ -38,6 +38,8 @@ core::Result<ApiJson> run_request_body(const AdminCall& call) {
       body["environment"][variable] = *value;
     }
   }
+  TRY(const bool allows_second_writer, flags.on("allow-second-writer"));
+  if (allows_second_writer) body["allow_second_writer"] = true;
   if (!is_valid_utf8(body)) {
     return core::fail(core::Errc::invalid, "the command and its options must be valid UTF-8");
   }
@@ -129,7 +131,10 @@ std::vector<CommandSpec> run_commands() {
                   false, 'e'}),
       {"user", "USER[:GROUP]", "", "Run as this user instead of the service's user", false, 'u'},
       {"workdir", "PATH", "", "Working directory in the container", false, 'w'},
-      {"entrypoint", "PROGRAM", "", "Replace the service's entrypoint and default command"}};
+      {"entrypoint", "PROGRAM", "", "Replace the service's entrypoint and default command"},
+      without_variable({"allow-second-writer", "", "",
+                        "Run beside the stack's containers that write to the same volume, on "
+                        "their node"})};
   return {{.path = kRunCommand,
            .summary = "Run a one-off command with a service's image, settings and storage",
            .arguments = {"STACK.SERVICE", "-- COMMAND...?"},

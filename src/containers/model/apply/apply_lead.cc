@@ -4,6 +4,7 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/generation.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/rollout/rollout.h"
@@ -41,14 +42,13 @@ void note_moved(State& state, core::NodeId from, core::WallMs at_ms) {
 
 /// Whether the node may get the instance, whatever else speaks against it. That its writers are
 /// alone is decided here and nowhere else.
-bool may_take(const State& state, const InstanceKey& key, const ServiceSpec& spec,
-              const NodeRow& node, core::NodeId id) {
-  if (!takes_work(node) || find_missing_drive(node, spec) != nullptr) return false;
+bool may_take(const State& state, const InstanceKey& key, const NodeRow& node, core::NodeId id) {
+  if (!takes_work(node) || !find_missing_drive(state, key, node).empty()) return false;
   if (!pins_against(state, key, id).empty() || !find_hold(state, key).empty()) return false;
   if (!find_full_network(state, key).empty()) return false;
-  const std::vector<Claim> claims = claims_of(spec, node.facts.drives);
+  const std::vector<Claim> claims = claims_of(state, key, node.facts.drives);
   if (!may_write(node, claims) || find_contested_drive(state, claims) != nullptr) return false;
-  return !find_writer(state.writers, claims);
+  return !find_blocker(state, key, id, claims);
 }
 
 }  // namespace
@@ -110,7 +110,7 @@ Outcome apply_one(State& state, const PlaceInstance& command) {
   const ServiceSpec& spec = *find_spec(state, key);
   if (spec.is_global && key.slot != core::raw(command.node)) return {.verdict = Verdict::invalid};
   const bool waits = row.epoch == command.epoch && row.node == core::NodeId{} && !is_completed(row);
-  if (!waits || !may_take(state, key, spec, node->second, command.node)) {
+  if (!waits || !may_take(state, key, node->second, command.node)) {
     return {.verdict = Verdict::changed_since};
   }
 

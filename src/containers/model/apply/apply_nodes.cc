@@ -93,7 +93,8 @@ void forget_in_network(NetworkState& network, core::NodeId id, const NodeRow& no
 Outcome apply_one(State& state, const FoundCluster& command) {
   const bool is_sound = command.identity.is_known() && command.format_level != 0 &&
                         is_node_name(command.node) && !command.address.empty() &&
-                        !command.key.empty() && check(command.network);
+                        !command.key.empty() && check(command.network) &&
+                        check(command.failover.value_or(FailoverSettings()));
   if (!is_sound) return {.verdict = Verdict::invalid};
   if (state.cluster.identity == command.identity) {
     return {.verdict = Verdict::redundant, .value = 1};
@@ -102,6 +103,7 @@ Outcome apply_one(State& state, const FoundCluster& command) {
 
   state.cluster = {command.identity, command.label, command.format_level};
   state.network.settings = command.network;
+  if (command.failover) state.settings = *command.failover;
   state.last_node = 1;
   state.nodes.emplace(core::NodeId{1},
                       new_node(state, command.node, command.key, NodeRole::voter, command.address));
@@ -218,6 +220,7 @@ Outcome apply_one(State& state, const StartNode& command) {
 
   row.epoch = next(row.epoch);
   row.token = command.token;
+  if (state.cluster.supports(feature::kFullReports)) row.started = next(state.applied);
   (void)describe(state, command.node, command.facts);
   return {.verdict = Verdict::applied, .value = core::raw(row.epoch)};
 }

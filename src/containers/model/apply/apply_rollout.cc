@@ -4,6 +4,7 @@
 #include "containers/model/placement/runs.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/state/events.h"
+#include "containers/model/volumes/binds/follow_source.h"
 
 namespace container {
 namespace {
@@ -30,10 +31,30 @@ void restore_service(const StackSpec& from, const std::string& name, StackSpec& 
   }
 }
 
+/// Makes the service's binds follow their restored sources, which all their users share.
+void restore_binds(const State& state, const std::string& service, DeployStack& deploy) {
+  const StackSpec& failed = state.stacks.at(deploy.name).spec;
+  for (const auto& [index, volume] :
+       reseeded_binds(state, deploy.name, failed, deploy.spec, service)) {
+    deploy.followed.push_back(volume);
+    const Mount restored = deploy.spec.services.at(service).mounts[index];
+    const auto storage = storage_of(deploy.spec, deploy.name, restored);
+    for (auto& [name, other] : deploy.spec.services) {
+      for (Mount& mount : other.mounts) {
+        if (storage_of(deploy.spec, deploy.name, mount) != storage) continue;
+        mount.upload = restored.upload;
+        mount.stored = restored.stored;
+        mount.streamed.clear();
+      }
+    }
+  }
+}
+
 /// The stack with one service as it was in `previous`. The other services stay, because a
 /// downgrade that nobody requested can corrupt their data.
-DeployStack automatic_rollback(const StackRow& stack, const StackVersion& previous,
+DeployStack automatic_rollback(const State& state, const StackVersion& previous,
                                const SetUpdatePhase& command) {
+  const StackRow& stack = state.stacks.at(command.stack);
   DeployStack deploy{.name = command.stack,
                      .spec = stack.spec,
                      .source = stack.source,
@@ -44,6 +65,7 @@ DeployStack automatic_rollback(const StackRow& stack, const StackVersion& previo
                                .restores = previous.version,
                                .service = command.service}};
   restore_service(previous.spec, command.service, deploy.spec);
+  restore_binds(state, command.service, deploy);
   if (stack.inputs && stack.inputs->replicas.contains(command.service)) {
     deploy.spec.services.at(command.service).replicas = stack.inputs->replicas.at(command.service);
   }
@@ -67,7 +89,7 @@ bool roll_back(State& state, const SetUpdatePhase& command) {
   if (previous == nullptr || !previous->spec.services.contains(command.service)) return false;
   const UpdatePace pace = rollback_pace(stack.spec.services.at(command.service),
                                         previous->spec.services.at(command.service));
-  const Outcome outcome = apply_one(state, automatic_rollback(stack, *previous, command));
+  const Outcome outcome = apply_one(state, automatic_rollback(state, *previous, command));
   if (outcome.verdict != Verdict::applied) return false;
   state.stacks.at(command.stack).updates[command.service] = {.since = next(state.applied),
                                                              .phase = UpdatePhase::rolling_back,

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 #include <set>
 
 #include "containers/model/apply/apply_areas.h"
@@ -6,12 +7,14 @@
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/network/allocation.h"
 #include "containers/model/network/name_views.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/rollout/dependents.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/rollout/stop_order.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/features.h"
@@ -78,9 +81,22 @@ void drop_oldest_version(const State& state, const std::string& stack, StackRow&
   row.history.erase(spares ? unused : row.history.begin());
 }
 
+/// A changed source restarts the service, and can break it like a changed definition.
+bool follows_new_source(const State& state, const DeployStack& command,
+                        const std::string& service) {
+  const StackRow& before = state.stacks.at(command.name);
+  const auto is_followed = [&](const auto& bind) {
+    return before.follows_sources && std::ranges::count(command.followed, bind.second) > 0;
+  };
+  return std::ranges::any_of(
+      reseeded_binds(state, command.name, before.spec, command.spec, service), is_followed);
+}
+
 /// Adds to `after` the history of the deployed stack, and an update for each service that changes.
-void record_rollout(const State& state, const std::string& stack, const DeployCause& cause,
+void record_rollout(const State& state, const DeployStack& command,
                     const std::set<std::string>& same, StackRow& after) {
+  const std::string& stack = command.name;
+  const DeployCause& cause = command.cause;
   const StackRow& before = state.stacks.at(stack);
   using Kind = DeployCause::Kind;
   after.history = before.history;
@@ -97,7 +113,8 @@ void record_rollout(const State& state, const std::string& stack, const DeployCa
   for (const auto& [name, service] : after.spec.services) {
     const auto had = before.spec.services.find(name);
     if (had == before.spec.services.end()) continue;
-    if (same.contains(name) && had->second.constraints == service.constraints) {
+    if (same.contains(name) && had->second.constraints == service.constraints &&
+        !follows_new_source(state, command, name)) {
       if (before.updates.contains(name)) after.updates[name] = before.updates.at(name);
     } else if (cause.kind == Kind::rollback || cause.kind == Kind::automatic_rollback) {
       after.updates[name] = {.since = after.version,
@@ -167,7 +184,7 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
     }
   }
   if (state.cluster.supports(feature::kOperations)) {
-    record_rollout(state, command.name, command.cause, same, after);
+    record_rollout(state, command, same, after);
   }
   for (auto at = first_of(state, command.name); at != state.instances.end(); ++at) {
     auto& [key, instance] = *at;
@@ -184,6 +201,15 @@ void note_report(State& state, const InstanceKey& key, const Seen& before, const
       (before.state != seen.state || before.container != seen.container)) {
     note(state, seen.at_ms, "instance-unhealthy", text_of(key),
          find_spec(state, key)->replaces_unhealthy ? " and will be replaced" : "");
+  }
+  // A crash loop must not push all other events out.
+  if (std::bit_floor(seen.crashes) > before.crashes) {
+    note(state, seen.at_ms, "instance-restarted", text_of(key), seen.crash_exit_code,
+         fmt::format("{} (restart {})", seen.was_out_of_memory ? "; it ran out of memory" : "",
+                     seen.crashes));
+  }
+  if (seen.is_stopped_by_user && !before.is_stopped_by_user) {
+    note(state, seen.at_ms, "instance-stopped", text_of(key));
   }
   const bool has_failed = seen.state == RunState::failed;
   if ((has_failed || seen.state == RunState::completed) && before.state != seen.state) {
@@ -245,7 +271,7 @@ bool is_deployed(const State& state, const DeployStack& command) {
   return row.spec == command.spec && row.source == command.source &&
          row.variables == command.variables && row.inputs == command.inputs &&
          (command.volumes.empty() || row.version > command.volumes.seen) &&
-         (!command.stops || row.is_stopped);
+         (!command.stops || row.is_stopped) && std::ranges::includes(state.homes, command.homes);
 }
 
 /// Requires that the command's mounts are resolved.
@@ -286,6 +312,8 @@ Outcome deploy_resolved(State& state, const DeployStack& command) {
   mark_driver_volumes(state, command.name);
   settle_slots(state, command.name);
   if (command.stops) withdraw_stopped(state, command.name);
+  settle_homes(state, command.homes);
+  if (state.cluster.supports(feature::kFailoverGroups)) refresh_claims(state, command.name);
   forget_homes(state, command.name);
   if (command.cause.kind != DeployCause::Kind::run) note_backup_change(state, command.at_ms);
   note(state, command.at_ms, "stack-deployed", command.name);
@@ -362,11 +390,11 @@ Outcome apply_one(State& state, const MoveInstance& command) {
   std::vector<Instances::iterator> group;
   for (const InstanceKey& key : beside(stack, command.instance)) {
     const auto member = state.instances.find(key);
-    const ServiceSpec& spec = stack.services.at(key.service);
     const bool leaves_data = !pins_against(state, key, command.to).empty();
-    if (find_missing_drive(to->second, spec) != nullptr ||
+    if (!find_missing_drive(state, key, to->second).empty() ||
         (leaves_data && !command.leaves_volumes) || find_driver_pin(state, key, command.to) ||
-        !find_hold(state, key).empty()) {
+        !find_hold(state, key).empty() ||
+        (state.cluster.supports(feature::kFailoverGroups) && find_one_off_member(state, key))) {
       return {.verdict = Verdict::changed_since};
     }
     if (!is_completed(member->second)) group.push_back(member);

@@ -57,6 +57,7 @@ Outcome apply_one(State& state, const SetStopped& command) {
   stack.is_stopped = stops_stack;
   stack.stopped = std::move(stopped);
   withdraw_stopped(state, command.stack);
+  settle_homes(state, command.homes);
   note_backup_change(state, command.at_ms);
   if (is_whole) {
     note(state, command.at_ms,

@@ -1,8 +1,11 @@
 #include "containers/model/apply/apply_areas.h"
 #include "containers/model/apply/backup_change.h"
+#include "containers/model/placement/constraints.h"
+#include "containers/model/placement/runs.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
+#include "containers/model/volumes/drive_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_removal.h"
 #include "containers/model/volumes/volume_users.h"
@@ -45,6 +48,23 @@ bool release_unmounted(State& state, const Run& run, const VolumeKey& key,
   return true;
 }
 
+/// The run has no container yet, so it can still get claims.
+Outcome report_image_volumes(State& state, const Run& run, const Words& image_volumes) {
+  const InstanceKey& key = run.instance;
+  if (!needs_drive_volumes(state, key, image_volumes)) return {.verdict = Verdict::redundant};
+  InstanceRow& row = state.instances.at(key);
+  const core::NodeId node = row.node;
+  update_drive_volumes(state, key, image_volumes);
+  remove_volume_writer(state, run);
+  refresh_claims(state, key.stack);
+  const bool has_drives = find_missing_drive(state, key, state.nodes.at(node)).empty();
+  if (!has_drives || !find_hold(state, key).empty()) withdraw(state, key, row);
+  if (row.node != node) return {};
+  assign_volumes(state, key, node);
+  add_volume_writer(state, run);
+  return {};
+}
+
 }  // namespace
 
 Outcome apply_one(State& state, const ChangeVolumes& command) {
@@ -71,6 +91,13 @@ Outcome apply_one(State& state, const ReportVolumes& command) {
     const bool is_placed = row != state.instances.end() && row->second.node == command.life.node &&
                            row->second.epoch == command.run->epoch && !row->second.is_outdated;
     if (!is_placed) return {.verdict = Verdict::changed_since};
+  }
+
+  if (command.image_volumes) {
+    if (!command.run || !state.cluster.supports(feature::kFailoverGroups)) {
+      return {.verdict = Verdict::invalid};
+    }
+    return report_image_volumes(state, *command.run, *command.image_volumes);
   }
 
   bool changes = false;

@@ -6,7 +6,9 @@
 
 #include "base/core/encoding/duration.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/run/one_off_writers.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/spec/way_out.h"
 #include "containers/model/state/files.h"
@@ -141,15 +143,37 @@ core::Result<void> check_moving_volumes(const State& state, const std::string& s
   return {};
 }
 
-/// All drives that some node says are replicated.
-std::map<std::string, Drive> replicated_drives(const State& state) {
-  std::map<std::string, Drive> drives;
-  for (const auto& [id, node] : state.nodes) {
-    for (const auto& [name, drive] : node.facts.drives) {
-      if (drive.is_replicated) drives.emplace(name, drive);
-    }
+/// The service with the anonymous and image volumes that its first instance has on drives.
+ServiceSpec with_drive_volumes(const State& state, const std::string& stack, const StackSpec& spec,
+                               const std::string& name) {
+  ServiceSpec service = spec.services.at(name);
+  add_drive_volumes(state.volumes, spec, {stack, name, 1}, service.mounts);
+  return service;
+}
+
+constexpr const char* kShareWriters = "set `x-clouduler: {shared_writers: true}`";
+
+core::Result<void> check_lone_writer(const State& state, const std::string& stack,
+                                     const StackSpec& spec, const std::string& name,
+                                     const std::map<std::string, Drive>& drives) {
+  const ServiceSpec& service = spec.services.at(name);
+  if (service.may_share_writers) return {};
+  const auto place_of = [](const Claim& claim) { return claim.drive + ":" + claim.path; };
+  const std::vector<Claim> declared = write_claims_of(service, drives);
+  if (!declared.empty() && (service.is_global || service.replicas > 1)) {
+    return refuse_stack(
+        "service {} would have several instances that write to {}; to allow that, {}. {}", name,
+        place_of(declared.front()), kShareWriters, kSharedWritersRisk);
   }
-  return drives;
+  const std::string way = way_out(service);
+  if (way.empty()) return {};
+  const auto claims = write_claims_of(with_drive_volumes(state, stack, spec, name), drives);
+  if (claims.empty()) return {};
+  return refuse_stack(
+      "service {} writes to {} and {}, so the cluster cannot guarantee that it stops before a "
+      "failover; move the volume to a node with `clouduler volume move`, or to accept that risk, "
+      "{}",
+      name, place_of(claims.front()), way, kShareWriters);
 }
 
 }  // namespace
@@ -167,30 +191,27 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
   for (const auto& [other, row] : state.stacks) {
     if (other == stack) continue;
     for (const auto& [name, service] : row.spec.services) {
-      if (!service.runs_once) add(other, name, claims_of(service, drives));
+      if (!service.runs_once) add(other, name, write_claims_of(service, drives));
     }
   }
-  constexpr const char* kWay = "set `x-clouduler: {shared_writers: true}`";
   for (const auto& [name, service] : spec.services) {
-    const std::vector<Claim> claims = claims_of(service, drives);
-    if (claims.empty() || service.runs_once) continue;
-    const std::string place = fmt::format("{}:{}", claims.front().drive, claims.front().path);
-    if (!service.may_share_writers && (service.is_global || service.replicas > 1)) {
+    if (service.runs_once) continue;
+    TRY_VOID(check_lone_writer(state, stack, spec, name, drives));
+    const std::vector<Claim> claims = write_claims_of(service, drives);
+    const auto is_in_group = [&, &own = service](const Writer& other, const Claim&) {
+      const InstanceKey& key = other.run.instance;
+      return key.stack == stack && spec.behavior().groups_by_path && !needs_several_nodes(own) &&
+             !needs_several_nodes(spec.services.at(key.service));
+    };
+    if (const auto other = find_writer(writers, claims, is_in_group)) {
+      const bool may_opt_in = other->instance.stack == stack && !spec.has_failover_defaults();
       return refuse_stack(
-          "service {} would have several instances that write to {}; to allow that, {}", name,
-          place, kWay);
-    }
-    const std::string way = service.may_share_writers ? "" : way_out(service);
-    if (!way.empty()) {
-      return refuse_stack(
-          "service {} writes to {} and {}, so the cluster cannot guarantee that it stops before a "
-          "failover; to accept that risk, {}",
-          name, place, way, kWay);
-    }
-    if (const auto other = find_writer(writers, claims)) {
-      return refuse_stack(
-          "service {} would write to {}, and so does {}.{}; to allow that, {} on both services",
-          name, place, other->instance.stack, other->instance.service, kWay);
+          "service {} would write to {}:{}, and so does {}.{}; {}to allow writers on different "
+          "nodes, {} on both services. {}",
+          name, claims.front().drive, claims.front().path, other->instance.stack,
+          other->instance.service,
+          may_opt_in ? "to keep both on one node, deploy with --failover-defaults, or " : "",
+          kShareWriters, kSharedWritersRisk);
     }
     add(stack, name, claims);
   }

@@ -6,8 +6,10 @@
 
 #include "containers/model/apply/check_network.h"
 #include "containers/model/drives/mounts.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/files.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -182,9 +184,22 @@ class StateCheck {
     }
   }
 
+  /// A stopping run's stack may be gone, so only its node can be checked.
+  bool are_one_group(const Writer& one, const Writer& other) const {
+    if (!state_.cluster.supports(feature::kFailoverGroups)) return false;
+    if (node_of(state_, one.run) != node_of(state_, other.run)) return false;
+    if (one.claim.is_member || other.claim.is_member) return true;
+    if (one.run.instance == other.run.instance) return false;
+    // A deploy may have turned the groups off for runs that an update has yet to replace.
+    return state_.leaving.contains(one.run) || state_.leaving.contains(other.run) ||
+           owning_stack(state_, one.run.instance.stack) ==
+               owning_stack(state_, other.run.instance.stack);
+  }
+
   void check_against(const Writer& writer, const std::vector<const Writer*>& others) {
     for (const Writer* other : others) {
-      expect(other->run == writer.run || (writer.claim.is_shared && other->claim.is_shared),
+      expect(other->run == writer.run || (writer.claim.is_shared && other->claim.is_shared) ||
+                 are_one_group(writer, *other),
              "{} and {} may both write to {}:{}", text_of(other->run.instance),
              text_of(writer.run.instance), writer.claim.drive, writer.claim.path);
     }

@@ -58,6 +58,7 @@ Backup backup_of(const State& state) {
   backup.sealing_key = state.recovery.sealing_key;
   for (auto& [name, value] : named_values(state.settings)) backup.failover[name] = value;
   // Earlier releases refuse to restore a setting that they do not know.
+  if (state.settings.is_stop_grace_set) backup.failover[kExplicitGraceKey] = "true";
   if (state.settings.drive_timeout_ms == 0) backup.failover.erase("drive_timeout");
   backup.default_drive = state.default_drive;
   for (const auto& [file, row] : state.files) {
@@ -68,7 +69,8 @@ Backup backup_of(const State& state) {
     backup.stacks[name] = {
         .source = row.source,
         .inputs = row.inputs,
-        .state = {row.is_stopped, row.stopped, row.follows_sources, row.spec.has_compose_defaults}};
+        .state = {row.is_stopped, row.stopped, row.follows_sources, row.spec.has_compose_defaults,
+                  row.spec.has_failover_defaults()}};
     for (const auto& [key, service] : row.spec.services) {
       if (!service.digest.empty()) backup.stacks[name].images[key] = image_of(service);
     }

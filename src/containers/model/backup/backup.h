@@ -41,6 +41,9 @@ struct NetworkBackup {
   bool operator==(const NetworkBackup&) const = default;
 };
 
+/// In Backup::failover: a `stop_grace` of 30 s is an operator's choice, and not the default.
+inline constexpr const char* kExplicitGraceKey = "stop_grace_is_explicit";
+
 /// The state of a stack that its compose file does not determine. The defaults are those of a stack
 /// from before volume rows.
 struct StackStateBackup {
@@ -48,6 +51,7 @@ struct StackStateBackup {
   Words stopped_services = {};
   bool follows_sources = false;
   bool has_compose_defaults = false;
+  bool has_failover_defaults = false;
   bool operator==(const StackStateBackup&) const = default;
 };
 

@@ -119,7 +119,8 @@ core::Result<StackStateBackup> read_saved_state(const std::string& path, const s
   FieldReader in(core::json_or_null<BackupJson>(text), path);
   StackStateBackup state{in.flag("stopped"), in.words("stopped_services"),
                          in.flag("follows_sources"),
-                         in.has("compose_defaults") && in.flag("compose_defaults")};
+                         in.has("compose_defaults") && in.flag("compose_defaults"),
+                         in.has("failover_defaults") && in.flag("failover_defaults")};
   TRY_VOID(in.finish());
   return state;
 }
@@ -279,6 +280,7 @@ void write_volume_files(const Backup& backup, core::FileTree& files) {
                      {"stopped_services", stack.state.stopped_services},
                      {"follows_sources", stack.state.follows_sources}};
     if (stack.state.has_compose_defaults) state["compose_defaults"] = true;
+    if (stack.state.has_failover_defaults) state["failover_defaults"] = true;
     files[StackFolder(name).state()] = json_tree_file(state);
   }
 }

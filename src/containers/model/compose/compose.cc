@@ -55,6 +55,8 @@ void read_stack_options(const Place& root) {
         reading.is_swarm = read_truth(option);
       } else if (option.key() == "compose_defaults") {
         reading.compose_defaults = read_truth(option);
+      } else if (option.key() == "failover_defaults") {
+        reading.failover_defaults = read_truth(option);
       } else {
         option.say_of_key(Severity::warning, "this key is ignored: move it under a service");
       }
@@ -183,6 +185,7 @@ ParsedStack conclude(Reading reading) {
   parsed.deferred = std::move(reading.deferred);
   parsed.builds = std::move(reading.builds);
   parsed.compose_defaults = reading.compose_defaults;
+  parsed.failover_defaults = reading.failover_defaults;
   parsed.is_swarm = reading.is_swarm == true;
   parsed.disabled_services = std::move(reading.disabled_services);
   parsed.volume_options = std::move(reading.volume_options);

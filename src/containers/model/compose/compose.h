@@ -30,7 +30,8 @@ struct ParsedStack {
   DeferredDefaults deferred = {};
   /// The file's choice of StackSpec::has_compose_defaults, which the parser does not set.
   std::optional<bool> compose_defaults = {};
-  bool is_swarm = false;         // From `--swarm` or `x-clouduler.swarm`.
+  std::optional<bool> failover_defaults = {};  // The same for StackSpec::has_failover_defaults().
+  bool is_swarm = false;                       // From `--swarm` or `x-clouduler.swarm`.
   Texts disabled_services = {};  // Services without an enabled profile, each with its first one.
 
   bool has_errors() const;

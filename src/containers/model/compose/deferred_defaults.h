@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "containers/model/volumes/storage.h"
+
 namespace container::compose {
 
 /// The `file` of a config or secret.
@@ -24,6 +26,8 @@ struct DeferredDefaults {
   std::map<std::pair<bool, std::string>, SourceFile> source_files;
   /// The service and the target of each config or secret that sets `uid`, `gid` or `mode`.
   std::set<std::pair<std::string, std::string>> uses_with_permissions;
+  /// The paths that are on a drive only because it is the default for volumes.
+  std::set<Storage> default_paths;
   bool operator==(const DeferredDefaults&) const = default;
 };
 

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/spec/way_out.h"
 
@@ -118,17 +119,32 @@ std::vector<Writes> writes_of(const Services& services) {
   return all;
 }
 
+bool is_on_default_drive(const Writes& writes) {
+  return writes.place->reading().deferred.default_paths.contains(
+      {writes.mount->source, writes.mount->path});
+}
+
+void refuse_unless(bool groups_allow_it, const Writes& writes, std::string text) {
+  if (groups_allow_it) return writes.place->warn_for(AppliesTo::without_groups, std::move(text));
+  writes.place->refuse(std::move(text));
+}
+
 void check_writer(const Writes& writes) {
   const ServiceSpec& spec = writes.service->draft.spec;
   if (spec.may_share_writers) return;
+  // The deploy keeps such a volume on a node.
+  const bool is_default = is_on_default_drive(writes);
   if (spec.is_global || spec.replicas > 1) {
-    writes.place->refuse(fmt::format(
-        "{} would write to the same path on drive {}: mount it read-only, or {}",
-        spec.is_global ? "an instance on every node" : fmt::format("{} instances", spec.replicas),
-        writes.mount->source, kAllow));
+    refuse_unless(
+        is_default && spec.is_global, writes,
+        fmt::format("{} would write to the same path on drive {}: mount it read-only, or {}. {}",
+                    spec.is_global ? "an instance on every node"
+                                   : fmt::format("{} instances", spec.replicas),
+                    writes.mount->source, kAllow, kSharedWritersRisk));
   }
   if (const std::string way = way_out(spec); !way.empty()) {
-    writes.place->refuse(
+    refuse_unless(
+        is_default, writes,
         fmt::format("a service that {} can bypass fencing and keep writing to drive {} after a "
                     "failover: remove that access, or {}",
                     way, writes.mount->source, kAllow));
@@ -149,10 +165,12 @@ void check_overlaps(const std::vector<Writes>& all) {
       const ServiceSpec& mine = one.service->draft.spec;
       const ServiceSpec& other = found->second->service->draft.spec;
       if (mine.may_share_writers && other.may_share_writers) continue;
-      one.place->refuse(
+      const bool is_one_group = !mine.is_global && !other.is_global;
+      refuse_unless(
+          is_one_group || is_on_default_drive(one), one,
           fmt::format("service {} writes to an overlapping path on drive {}: give each service its "
-                      "own path, or {} in both services",
-                      other.name, one.mount->source, kAllow));
+                      "own path, or {} in both services. {}",
+                      other.name, one.mount->source, kAllow, kSharedWritersRisk));
       break;
     }
   }

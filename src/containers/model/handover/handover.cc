@@ -8,6 +8,7 @@
 #include "base/core/encoding/duration.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/placement/claim.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/quorum/timing.h"
 #include "containers/model/state/features.h"
 
@@ -153,17 +154,12 @@ class Handovers {
 }  // namespace
 
 std::set<Writer> wanted_claims(const State& state) {
-  std::map<std::string, Drive> drives;
-  for (const auto& [id, node] : state.nodes) {
-    for (const auto& [name, drive] : node.facts.drives) {
-      if (drive.is_replicated) drives.emplace(name, drive);
-    }
-  }
+  const std::map<std::string, Drive> drives = replicated_drives(state);
   std::set<Writer> wanted;
   if (drives.empty()) return wanted;
   for (const auto& [key, row] : state.instances) {
     if (row.node != core::NodeId{} || is_completed(row)) continue;
-    for (Claim& claim : claims_of(*find_spec(state, key), drives)) {
+    for (Claim& claim : claims_of(state, key, drives)) {
       wanted.insert({std::move(claim), {key, 0}});
     }
   }

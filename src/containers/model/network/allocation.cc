@@ -180,7 +180,7 @@ std::map<std::string, Demand> demands_of(const State& state, const std::string& 
       if (network == spec.networks.end() || !network->second.is_cluster) continue;
       Demand& demand = demands[network_name(spec, stack, use.network)];
       if (demand.spec == nullptr || demand.spec->is_external) demand.spec = &network->second;
-      demand.wants_compose_name = spec.has_compose_defaults;
+      demand.wants_compose_name = spec.behavior().has_compose_network_names;
       if (!service.is_dns_round_robin) demand.balanced.insert(name);
       demand.addresses += 1 + 2 * (service.is_global ? state.nodes.size() : service.replicas);
     }

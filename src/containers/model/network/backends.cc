@@ -74,7 +74,7 @@ std::vector<Backend> backends_of(const State& state, const NetworkHealth& health
   // Containers outlive their daemon, so a doubtful backend is better than none.
   fall_back_to(BackendState::suspect, backends);
   const auto stack = state.stacks.find(service.stack);
-  if (stack != state.stacks.end() && has_compose_traffic(stack->second.spec)) {
+  if (stack != state.stacks.end() && stack->second.spec.behavior().has_compose_traffic) {
     fall_back_to_running(health, backends);
   }
   return backends;

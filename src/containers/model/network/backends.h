@@ -32,11 +32,6 @@ struct Backend {
   bool gets_traffic() const { return state == BackendState::serving || is_last_resort; }
 };
 
-/// Whether a stack's services resolve their own names, and get traffic, as under docker compose.
-inline bool has_compose_traffic(const StackSpec& stack) {
-  return stack.has_compose_defaults && !stack.is_swarm;
-}
-
 /// The backends of a service, ordered by slot; leaving runs come last.
 std::vector<Backend> backends_of(const State& state, const NetworkHealth& health,
                                  const ServiceKey& service);

@@ -46,9 +46,12 @@ std::string find_unfit_node(const State& state, const ServiceKey& key, const Ser
   std::string reason;
   bool has_fit_node = false;
   for (const auto& [id, node] : state.nodes) {
+    const auto lacks_drive = [&drives = node.facts.drives](const Mount& mount) {
+      return mount.kind == MountKind::drive && !drives.contains(mount.source);
+    };
     const bool is_candidate = node.epoch != core::Epoch{} &&
                               satisfies(id, node, service.constraints) &&
-                              find_missing_drive(node, service) == nullptr;
+                              std::ranges::none_of(service.mounts, lacks_drive);
     if (!is_candidate) continue;
     const NodeNetwork& facts = node.facts.network;
     const bool is_needed = service.is_global || homes.contains(id);
@@ -138,7 +141,7 @@ bool has_label_value(const StackSpec& spec, const std::string& value) {
 /// Warns if a network does not get its compose name in Docker, and while a label has that name.
 void warn_of_docker_names(const State& state, const std::string& stack, const StackSpec& spec,
                           Words& warnings) {
-  if (!spec.has_compose_defaults) return;
+  if (!spec.behavior().has_compose_network_names) return;
   const auto after = networks_after_deploy(state, stack, spec);
   if (!after) return;
   for (const auto& [key, network] : spec.networks) {

@@ -46,6 +46,7 @@ Words instance_names(const State& state, const Backend& backend, const ServiceSp
                                  state.nodes.at(backend.node).facts.hostname};
   add_name(names, service.has_placeholders ? expand_placeholders(service.hostname, service, values)
                                            : service.hostname);
+  add_name(names, default_host_name(state.stacks.at(backend.key->stack).spec, *backend.key));
   add_name(names, backend.row->seen.container.substr(0, kShortIdLength));
   return names;
 }
@@ -115,7 +116,7 @@ class NamePlanner {
       return networks;
     }
     const StackSpec& stack = state_.stacks.at(instance.stack).spec;
-    view.has_network_suffixes = stack.has_compose_defaults;
+    view.has_network_suffixes = stack.behavior().has_compose_network_names;
     std::set<std::string> external;
     for (const NetworkUse& use : service->networks) {
       const NetworkSpec& network = stack.networks.at(use.network);
@@ -136,9 +137,13 @@ class NamePlanner {
     const ServiceSpec* service = find_spec(state_, instance);
     if (service == nullptr) return;
     const StackSpec& stack = state_.stacks.at(instance.stack).spec;
-    if (!has_compose_traffic(stack)) return;
     const NameZone& zone = plan_.zones[view.zones.back()];
     const Ipv4 own = view.addresses.back();
+    if (const std::string name = dns_name(service->container_name);
+        !name.empty() && stack.behavior().has_stable_names) {
+      view.own.try_emplace(name, std::vector{own});
+    }
+    if (!stack.behavior().has_compose_traffic) return;
     for (const std::string& name :
          service_names(stack, {instance.stack, instance.service}, network)) {
       std::vector<Ipv4> addresses{own};
@@ -184,6 +189,12 @@ class NamePlanner {
     const std::vector<Ipv4> serving = serving_addresses(backends, network);
     const auto addresses =
         virtual_ip == virtual_ips.end() ? serving : std::vector{virtual_ip->second};
+    // A proxy that resolves the container's name once must still reach its successor.
+    const ServiceSpec& service = stack.services.at(key.service);
+    if (const std::string name = dns_name(service.container_name);
+        !name.empty() && stack.behavior().has_stable_names && virtual_ip != virtual_ips.end()) {
+      instances[name] = addresses;
+    }
     for (const std::string& name : service_names(stack, key, network)) {
       std::ranges::copy(addresses, std::back_inserter(zone.records[name]));
       std::ranges::copy(serving, std::back_inserter(zone.records["tasks." + name]));

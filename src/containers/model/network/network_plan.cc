@@ -56,7 +56,7 @@ class NetworkPlanner {
     for (const PublishedPort& port : stack.services.at(key.service).ports) {
       if (port.mode != PortMode::ingress) docker_ports_.insert(host_port_text(port));
     }
-    if (!stack.has_compose_defaults) return;
+    if (!stack.behavior().has_local_ingress) return;
     for (const auto& [network, address] : row.addresses) {
       const auto& virtual_ips = state_.network.networks.at(network).virtual_ips;
       const auto own = virtual_ips.find({key.stack, key.service});
@@ -111,7 +111,8 @@ class NetworkPlanner {
 
   void add_ingress_of(const ServiceKey& key, const StackSpec& stack) {
     // Replies to a client's own address take the default route, so they must have come that way.
-    const std::string gateway = stack.has_compose_defaults ? gateway_network(key, stack) : "";
+    const std::string gateway =
+        stack.behavior().has_local_ingress ? gateway_network(key, stack) : "";
     std::vector<Ipv4> addresses;
     std::vector<Ipv4> direct;
     for (const Backend& backend : backends_of(state_, health_, key)) {
@@ -123,12 +124,13 @@ class NetworkPlanner {
     }
     for (const PublishedPort& port : stack.services.at(key.service).ports) {
       if (port.mode != PortMode::ingress || docker_ports_.contains(host_port_text(port))) continue;
-      plan_.ingress.push_back({.is_udp = port.protocol == "udp",
-                               .published = port.host_port,
-                               .target = port.container_port,
-                               .backends = addresses,
-                               .direct = direct,
-                               .has_ipv6 = stack.has_compose_defaults && port.host_ip.empty()});
+      plan_.ingress.push_back(
+          {.is_udp = port.protocol == "udp",
+           .published = port.host_port,
+           .target = port.container_port,
+           .backends = addresses,
+           .direct = direct,
+           .has_ipv6 = stack.behavior().has_local_ingress && port.host_ip.empty()});
     }
   }
 

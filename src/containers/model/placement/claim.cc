@@ -14,30 +14,33 @@ namespace {
 /// paths, and `ends` says where to stop looking.
 template <class Ends>
 std::optional<Run> first_excluded(const std::set<Writer>& writers, Claim first, const Claim& claim,
-                                  Ends ends) {
+                                  const MayShare& may_share, Ends ends) {
   for (auto at = writers.lower_bound(Writer{std::move(first), Run{}}); at != writers.end(); ++at) {
     if (at->claim.drive != claim.drive || ends(at->claim.path)) break;
-    if (excludes(at->claim, claim)) return at->run;
+    if (excludes(at->claim, claim) && !(may_share && may_share(*at, claim))) return at->run;
   }
   return std::nullopt;
 }
 
-std::optional<Run> find_writer(const std::set<Writer>& writers, const Claim& claim) {
+std::optional<Run> find_writer(const std::set<Writer>& writers, const Claim& claim,
+                               const MayShare& may_share) {
   // Who claims a folder above it: each of its beginnings is looked up.
   for (std::size_t end = 0; end < claim.path.size(); end = claim.path.find('/', end + 1)) {
     const std::string above = claim.path.substr(0, end);
     const auto beyond = [&](const std::string& path) { return path != above; };
-    if (auto run = first_excluded(writers, Claim{claim.drive, above}, claim, beyond)) return run;
+    if (auto run = first_excluded(writers, Claim{claim.drive, above}, claim, may_share, beyond))
+      return run;
   }
   // Who claims it, or something in it. Others may stand between, such as `a-b` between `a` and
   // `a/b`: so the two are looked up one by one.
   const auto beyond_it = [&](const std::string& path) { return path != claim.path; };
-  if (auto run = first_excluded(writers, Claim{claim.drive, claim.path}, claim, beyond_it)) {
+  if (auto run =
+          first_excluded(writers, Claim{claim.drive, claim.path}, claim, may_share, beyond_it)) {
     return run;
   }
   const std::string inside = claim.path.empty() ? "" : claim.path + "/";
   const auto beyond_all = [&](const std::string& path) { return !path.starts_with(inside); };
-  return first_excluded(writers, Claim{claim.drive, inside}, claim, beyond_all);
+  return first_excluded(writers, Claim{claim.drive, inside}, claim, may_share, beyond_all);
 }
 
 }  // namespace
@@ -47,7 +50,8 @@ bool overlaps(const Claim& left, const Claim& right) {
          (core::is_within(left.path, right.path) || core::is_within(right.path, left.path));
 }
 
-std::vector<Claim> claims_of(const ServiceSpec& spec, const std::map<std::string, Drive>& drives) {
+std::vector<Claim> write_claims_of(const ServiceSpec& spec,
+                                   const std::map<std::string, Drive>& drives) {
   std::vector<Claim> claims;
   for (const Mount& mount : spec.mounts) {
     if (mount.kind != MountKind::drive || mount.read_only) continue;
@@ -60,9 +64,10 @@ std::vector<Claim> claims_of(const ServiceSpec& spec, const std::map<std::string
   return claims;
 }
 
-std::optional<Run> find_writer(const std::set<Writer>& writers, const std::vector<Claim>& claims) {
+std::optional<Run> find_writer(const std::set<Writer>& writers, const std::vector<Claim>& claims,
+                               const MayShare& may_share) {
   for (const Claim& claim : claims) {
-    if (auto run = find_writer(writers, claim)) return run;
+    if (auto run = find_writer(writers, claim, may_share)) return run;
   }
   return std::nullopt;
 }

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <compare>
+#include <cstddef>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -18,7 +20,10 @@ struct Claim {
   std::string drive;
   std::string path;        // Normalised; overlaps with all that lies in it. Empty: the whole drive.
   bool is_shared = false;  // Its service says that others may write there, if theirs says so, too.
+  /// The run does not write here, but belongs to a group that does, and must be on the same node.
+  bool is_member = false;
   auto operator<=>(const Claim&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 3;
 };
 
 /// A claim and who holds it.
@@ -31,15 +36,20 @@ struct Writer {
 /// Whether one path lies in the other.
 bool overlaps(const Claim& left, const Claim& right);
 
-/// Whether the two may not be held at the same time.
+/// Whether the two may not be held on different nodes at the same time.
 inline bool excludes(const Claim& left, const Claim& right) {
   return !(left.is_shared && right.is_shared) && overlaps(left, right);
 }
 
-/// What a run of the service on a node with these drives may write to besides others.
-std::vector<Claim> claims_of(const ServiceSpec& spec, const std::map<std::string, Drive>& drives);
+/// The paths on the replicated ones of these drives that the service's own mounts write to.
+std::vector<Claim> write_claims_of(const ServiceSpec& spec,
+                                   const std::map<std::string, Drive>& drives);
 
-/// One of the writers that excludes somebody with these claims; none: nobody does.
-std::optional<Run> find_writer(const std::set<Writer>& writers, const std::vector<Claim>& claims);
+/// Whether a holder is no obstacle to a claim, although the two exclude each other.
+using MayShare = std::function<bool(const Writer& holder, const Claim& wanted)>;
+
+/// A holder that excludes one of the claims; none: there is no such holder.
+std::optional<Run> find_writer(const std::set<Writer>& writers, const std::vector<Claim>& claims,
+                               const MayShare& may_share = {});
 
 }  // namespace container

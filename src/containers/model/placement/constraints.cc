@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -43,12 +44,12 @@ bool lacks_image(const NodeRow& node, const ServiceSpec& spec) {
   return !lacked.empty() && std::find(lacked.begin(), lacked.end(), image_of(spec)) != lacked.end();
 }
 
-const std::string* find_missing_drive(const NodeRow& node, const ServiceSpec& spec) {
-  const auto is_missing = [&node](const Mount& mount) {
-    return mount.kind == MountKind::drive && !node.facts.drives.contains(mount.source);
-  };
-  const auto found = std::find_if(spec.mounts.begin(), spec.mounts.end(), is_missing);
-  return found == spec.mounts.end() ? nullptr : &found->source;
+std::string find_missing_drive(const State& state, const InstanceKey& instance,
+                               const NodeRow& node) {
+  for (const Mount& mount : drive_mounts_of(state, instance)) {
+    if (!node.facts.drives.contains(mount.source)) return mount.source;
+  }
+  return "";
 }
 
 }  // namespace container

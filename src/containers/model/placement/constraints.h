@@ -17,8 +17,9 @@ bool satisfies(core::NodeId id, const NodeRow& node, const std::vector<Constrain
 /// lacks is empty.
 std::optional<std::string> value_of(core::NodeId id, const NodeRow& node, const std::string& key);
 
-/// The first drive that the service uses and the node does not implement (C03); null: it has all.
-const std::string* find_missing_drive(const NodeRow& node, const ServiceSpec& spec);
+/// The first drive that the instance mounts and the node does not implement; empty: it has all.
+std::string find_missing_drive(const State& state, const InstanceKey& instance,
+                               const NodeRow& node);
 
 /// Whether the node has tried to get the service's image, and could not (rule Q44).
 bool lacks_image(const NodeRow& node, const ServiceSpec& spec);

@@ -55,7 +55,7 @@ std::vector<std::string> home_warnings(const State& state, const std::string& st
     const InstanceKey first{stack, name, 1};
     const bool has_home = state.homes.contains(first) || inherited.contains(first);
     const bool has_rows = state.cluster.supports(feature::kVolumeRows);
-    const bool needs_home = is_tied(service) && (!has_rows || writes_host_path(service));
+    const bool needs_home = is_tied(service) && (!has_rows || has_host_data(service));
     if (needs_home && !has_home) homeless.push_back(name);
   }
   std::vector<std::string> warnings;

@@ -1,13 +1,17 @@
 #include "containers/model/placement/runs.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
+#include <ranges>
 #include <utility>
 
 #include "base/core/check.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/features.h"
 #include "containers/model/state/run_status.h"
@@ -69,9 +73,26 @@ std::uint64_t stop_delay_of(const State& state, const Run& run, const LeavingRow
 bool has_lasting_claims(const State& state, const InstanceKey& key, const InstanceRow& row,
                         const ServiceSpec& wanted) {
   if (row.claims.empty()) return true;
+  std::vector<Claim> written = row.claims;
+  const std::vector<Claim> declared =
+      write_claims_of(wanted, state.nodes.at(row.node).facts.drives);
+  const bool has_groups = state.stacks.at(key.stack).spec.behavior().groups_by_path;
+  // refresh_claims() keeps the others, which the old container may need.
+  if (has_groups) written = write_claims_of(*find_spec(state, key), replicated_drives(state));
   return state.cluster.supports(feature::kOperations) &&
-         wanted.stop_grace_ms == find_spec(state, key)->stop_grace_ms &&
-         claims_of(wanted, state.nodes.at(row.node).facts.drives) == row.claims;
+         wanted.stop_grace_ms == find_spec(state, key)->stop_grace_ms && declared == written;
+}
+
+/// The longest time to stop that the node's guard may hold for the run.
+std::uint64_t guarded_grace_ms(const State& state, const ServiceSpec& spec,
+                               const InstanceRow& row) {
+  if (spec.stop_grace_ms) return *spec.stop_grace_ms;
+  const NodeRow& node = state.nodes.at(row.node);
+  if (node.settings != state.settings_version) {
+    return std::max(node.stop_grace_ms, row.stop_grace_ms);
+  }
+  return row.stop_grace_ms == 0 || has_explicit_grace(state.settings) ? node.stop_grace_ms
+                                                                      : row.stop_grace_ms;
 }
 
 }  // namespace
@@ -88,7 +109,10 @@ void place(State& state, const InstanceKey& key, InstanceRow& row, core::NodeId 
   row.last = node;
   row.wanted = {};
   row.seen = {};
-  row.claims = claims_of(*spec, state.nodes.at(node).facts.drives);
+  row.claims = claims_of(state, key, state.nodes.at(node).facts.drives);
+  if (state.cluster.supports(feature::kOneGrace)) {
+    row.stop_grace_ms = state.stacks.at(key.stack).spec.behavior().stop_grace_ms;
+  }
   hold(state, {key, row.epoch}, row.claims);
   row.addresses = assign_addresses(state, {key, row.epoch});
   if (is_tied(*spec)) state.homes.insert_or_assign(key, node);
@@ -105,7 +129,7 @@ void withdraw(State& state, const InstanceKey& key, InstanceRow& row, Exit exit)
   LeavingRow leaving{.node = row.node,
                      .withdrawn = next(state.applied),
                      .claims = std::move(row.claims),
-                     .grace_ms = spec->stop_grace_ms.value_or(node.stop_grace_ms),
+                     .grace_ms = guarded_grace_ms(state, *spec, row),
                      .addresses = std::move(row.addresses),
                      .is_serving = exit == Exit::when_replaced,
                      .overlaps = exit == Exit::when_replaced};
@@ -119,6 +143,8 @@ void withdraw(State& state, const InstanceKey& key, InstanceRow& row, Exit exit)
     leaving.stop_delay_ms = stop_delay_of(state, run, leaving);
   }
   state.leaving.emplace(run, std::move(leaving));
+  const bool has_result = seen.state == RunState::completed && is_completed(row);
+  if (has_result && state.cluster.supports(feature::kFailoverGroups)) row.seen = seen;
   if (!spec->runs_once) return;
   row.completed = row.version;
   const bool has_ended = seen.state == RunState::completed || seen.state == RunState::failed;
@@ -142,6 +168,44 @@ void renew(State& state, const InstanceKey& key, InstanceRow& row, const Service
     row.matched = {};
   } else {
     withdraw(state, key, row);
+  }
+}
+
+void settle_homes(State& state, const std::map<InstanceKey, core::NodeId>& homes) {
+  for (const auto& [key, node] : homes) {
+    state.homes[key] = node;
+    const auto row = state.instances.find(key);
+    if (row != state.instances.end() && row->second.node != node) withdraw(state, key, row->second);
+  }
+}
+
+void refresh_claims(State& state, const std::string& stack) {
+  const auto first = state.instances.lower_bound({stack, "", 0});
+  const auto last = state.instances.lower_bound({stack + '\0', "", 0});
+  std::map<InstanceKey, std::vector<Claim>> gained;
+  for (auto& [key, row] : std::ranges::subrange(first, last)) {
+    if (row.node == core::NodeId{}) continue;
+    // A run keeps its claims on a drive that its node has lost.
+    std::map<std::string, Drive> drives = state.nodes.at(row.node).facts.drives;
+    for (const Claim& claim : row.claims) drives[claim.drive].is_replicated = true;
+    std::vector<Claim> wanted = claims_of(state, key, drives);
+    let_go(state, {key, row.epoch}, row.claims);
+    std::erase_if(row.claims, [&wanted, is_current = !row.is_outdated](const Claim& claim) {
+      return is_current && claim.is_member && !std::ranges::binary_search(wanted, claim);
+    });
+    hold(state, {key, row.epoch}, row.claims);
+    std::ranges::set_difference(wanted, row.claims, std::back_inserter(gained[key]));
+  }
+  for (const auto& [key, claims] : gained) {
+    InstanceRow& row = state.instances.at(key);
+    if (!may_write(state.nodes.at(row.node), claims) ||
+        find_blocker(state, key, row.node, claims)) {
+      withdraw(state, key, row);
+      continue;
+    }
+    row.claims.insert(row.claims.end(), claims.begin(), claims.end());
+    std::ranges::sort(row.claims);
+    hold(state, {key, row.epoch}, claims);
   }
 }
 

@@ -31,6 +31,13 @@ void release(State& state, const Run& run, LeavingRow& row);
 void renew(State& state, const InstanceKey& key, InstanceRow& row, const ServiceSpec& wanted,
            const UpdatePace& pace, bool awaits_dependencies = false);
 
+/// Pins instances to the nodes that have their host paths, and withdraws them from other nodes.
+void settle_homes(State& state, const std::map<InstanceKey, core::NodeId>& homes);
+
+/// Gives the stack's placed runs the claims that their groups and volumes now require. A run that
+/// cannot have them on its node is withdrawn.
+void refresh_claims(State& state, const std::string& stack);
+
 /// Lets other runs write to what a leaving run writes to. The run keeps its addresses.
 void drop_claims(State& state, std::map<Run, LeavingRow>::iterator leaving);
 

@@ -65,7 +65,7 @@ bool is_completed_job(const State& state, const std::string& stack, const Depend
 std::vector<Dependency> effective_dependencies(const State& state, const InstanceKey& instance) {
   const StackRow& stack = state.stacks.at(instance.stack);
   std::vector<Dependency> all = stack.spec.services.at(instance.service).depends_on;
-  if (!stack.spec.has_compose_defaults) return all;
+  if (!stack.spec.behavior().awaits_job_dependencies) return all;
   std::set<std::string> jobs;
   for (std::size_t i = 0; i < all.size(); ++i) {
     const Dependency job = all[i];
@@ -76,6 +76,24 @@ std::vector<Dependency> effective_dependencies(const State& state, const Instanc
     }
   }
   return all;
+}
+
+/// After a power cut, the state still has the health from before it.
+std::string find_stale_dependency(const State& state, const InstanceKey& instance,
+                                  core::NodeId node) {
+  if (!state.nodes.contains(node)) return "";
+  for (const Dependency& dependency : effective_dependencies(state, instance)) {
+    const auto end = state.instances.upper_bound({instance.stack, dependency.service, ~0ULL});
+    for (auto at = state.instances.lower_bound({instance.stack, dependency.service, 0}); at != end;
+         ++at) {
+      const NodeRow* other = find_node(state, at->second.node);
+      if (other == nullptr || !has_running_container(at->second.seen)) continue;
+      if (other->facts.reported_since >= state.nodes.at(node).started) continue;
+      return fmt::format("waiting for node {} to confirm that {} runs", other->name,
+                         text_of(at->first));
+    }
+  }
+  return "";
 }
 
 }  // namespace
@@ -135,9 +153,9 @@ std::string find_obstacle(const State& state, const Run& run,
   if (spec == nullptr || row == state.instances.end()) {
     return "the service was removed from the stack";
   }
-  for (const Mount& mount : spec->mounts) {
+  for (const Mount& mount : drive_mounts_of(state, run.instance)) {
     // Never on an empty folder where a drive should be (rule Q42).
-    if (mount.kind == MountKind::drive && !drives.contains(mount.source)) {
+    if (!drives.contains(mount.source)) {
       return fmt::format("drive {} is unavailable on this node; check that it is mounted",
                          mount.source);
     }
@@ -152,7 +170,9 @@ std::string find_obstacle(const State& state, const Run& run,
         *drive);
   }
   if (std::string volume = find_volume_obstacle(state, run); !volume.empty()) return volume;
-  return waits_for_others ? find_awaited_dependency(state, run.instance) : std::string();
+  if (!waits_for_others) return "";
+  std::string awaited = find_awaited_dependency(state, run.instance);
+  return awaited.empty() ? find_stale_dependency(state, run.instance, row->second.node) : awaited;
 }
 
 }  // namespace container

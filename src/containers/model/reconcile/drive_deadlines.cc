@@ -2,19 +2,11 @@
 
 #include <chrono>
 
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/reconcile/reconcile_plan.h"
 #include "containers/model/state/features.h"
 
 namespace container {
-namespace {
-
-core::NodeId node_of(const State& state, const Run& run) {
-  const auto leaving = state.leaving.find(run);
-  return leaving != state.leaving.end() ? leaving->second.node
-                                        : state.instances.at(run.instance).node;
-}
-
-}  // namespace
 
 DriveTimeouts drive_timeouts(const State& state) {
   const core::Time local = std::chrono::milliseconds(state.settings.fence_timeout_ms);

@@ -13,6 +13,7 @@
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -23,11 +24,15 @@ using std::chrono::milliseconds;
 constexpr std::uint32_t kRestartsReported = 2;
 // Docker's default interval plus its default timeout of a health check.
 constexpr core::Time kHealthRecovery = std::chrono::seconds(60);
-// The default of stop_grace_period under docker compose and Swarm.
-constexpr core::Time kComposeStopGrace = std::chrono::seconds(10);
 
-bool has_drive_mount(const ServiceSpec& service) {
-  return std::ranges::count(service.mounts, MountKind::drive, &Mount::kind) > 0;
+Seen stopped_by_user(const Run& run, const std::string& container) {
+  return {
+      .state = RunState::stopped,
+      .container = container,
+      .why = fmt::format("it was stopped with `docker stop`; run `docker start` on its node, or "
+                         "`clouduler service restart {}.{}`",
+                         run.instance.stack, run.instance.service),
+      .is_stopped_by_user = true};
 }
 
 class Planner {
@@ -132,6 +137,8 @@ class Planner {
   void stop_all(const std::vector<const Found*>& containers) {
     for (const Found* found : containers) {
       if (found->may_run() && !overlaps(*found)) stop(*found);
+      // Otherwise `docker start` could run it behind the fence.
+      if (!found->may_run() && awaits_user(*found)) end(*found);
     }
   }
 
@@ -168,7 +175,8 @@ class Planner {
          at != facts_.state.leaving.end() && at->first.instance == key; ++at) {
       const auto is_left = [&](const Found* found) {
         // An earlier process may have requested a rerun, which only the removal rules out.
-        const bool is_final = found->state == Found::State::ended && !may_have_rerun(key);
+        const bool is_final =
+            found->state == Found::State::ended && !may_have_rerun(key) && !awaits_user(*found);
         return found->run == at->first && !found->is_dead && !is_final;
       };
       if (at->second.node != facts_.self || is_busy(at->first)) continue;
@@ -177,11 +185,30 @@ class Planner {
     }
   }
 
+  bool keeps_manual_stops(const InstanceKey& key) const {
+    const auto stack = facts_.state.stacks.find(key.stack);
+    return stack != facts_.state.stacks.end() && stack->second.spec.behavior().keeps_manual_stops;
+  }
+
+  /// Whether a user has stopped the container, and may start it again.
+  bool awaits_user(const Found& found) const {
+    const auto row = facts_.state.instances.find(found.run.instance);
+    if (row == facts_.state.instances.end()) return false;
+    return (found.is_stopped_by_user && keeps_manual_stops(row->first)) ||
+           (row->second.epoch == found.run.epoch && row->second.seen.is_stopped_by_user);
+  }
+
   void keep(const Run& run, const InstanceRow& row, const Found& found) {
     if (is_over(row)) return;
     const bool is_contested = find_contested_drive(facts_.state, row.claims) != nullptr;
     if (is_contested && found.state != Found::State::ended) return end(found);
     if (found.state != Found::State::ended && has_lost_network(found)) return end(found);
+    if (found.state != Found::State::running && row.seen.is_stopped_by_user) {
+      // A container that can no longer start in the guard's cgroup gets an unstarted successor.
+      const bool is_stale = found.state == Found::State::created && found.was_stopped;
+      if (found.is_dead || found.is_unguarded || is_stale || has_lost_network(found)) end(found);
+      return;
+    }
     switch (found.state) {
       case Found::State::created:
         // One that an earlier process made lies in a place that may be closed.
@@ -219,23 +246,25 @@ class Planner {
   /// goes on.
   bool writes_to_lost_drive(const Run& run) const {
     if (facts_.lasting_drives == nullptr) return false;
-    const std::vector<Mount>& mounts = find_spec(facts_.state, run.instance)->mounts;
-    return std::any_of(mounts.begin(), mounts.end(), [this](const Mount& mount) {
-      return mount.kind == MountKind::drive && !mount.read_only &&
-             !facts_.lasting_drives->contains(mount.source);
-    });
+    const auto is_lost = [this](const std::string& drive) {
+      return !facts_.lasting_drives->contains(drive);
+    };
+    const auto writes = [&](const Mount& one) { return !one.read_only && is_lost(one.source); };
+    return std::ranges::any_of(drive_mounts_of(facts_.state, run.instance), writes) ||
+           std::ranges::any_of(facts_.state.instances.at(run.instance).claims, is_lost,
+                               &Claim::drive);
   }
 
   /// A health check fails while a drive stalls, and the result stands until the next check.
-  bool may_fail_from_stall(const ServiceSpec& spec) const {
+  bool may_fail_from_stall(const Run& run, const ServiceSpec& spec) const {
     if (facts_.last_stalls == nullptr) return false;
     const core::Time recovery =
         kHealthRecovery + milliseconds(spec.health ? spec.health->interval_ms : 0);
-    return std::ranges::any_of(spec.mounts, [&](const Mount& mount) {
-      const auto stall = facts_.last_stalls->find(mount.source);
-      return mount.kind == MountKind::drive && stall != facts_.last_stalls->end() &&
-             facts_.now < stall->second + recovery;
-    });
+    return std::ranges::any_of(
+        drive_mounts_of(facts_.state, run.instance), [&](const Mount& mount) {
+          const auto stall = facts_.last_stalls->find(mount.source);
+          return stall != facts_.last_stalls->end() && facts_.now < stall->second + recovery;
+        });
   }
 
   void watch(const Run& run, const InstanceRow& row, const Found& found) {
@@ -244,10 +273,11 @@ class Planner {
     const bool is_reported =
         row.seen.state == RunState::unhealthy && row.seen.container == found.id;
     const ServiceSpec& spec = *find_spec(facts_.state, run.instance);
-    if (is_unhealthy && is_reported && spec.replaces_unhealthy && !may_fail_from_stall(spec)) {
+    if (is_unhealthy && is_reported && spec.replaces_unhealthy && !may_fail_from_stall(run, spec)) {
       return end(found);
     }
-    if (tried.restarts >= kRestartsReported && tried.up_since) return;
+    const bool is_looping = tried.restarts >= kRestartsReported && tried.up_since;
+    if (is_looping && !row.seen.is_stopped_by_user) return;
     Seen seen{.state = RunState::running, .container = found.id, .why = {}};
     if (found.health == Found::Health::starting) seen.state = RunState::starting;
     if (is_unhealthy) seen.state = RunState::unhealthy;
@@ -257,6 +287,10 @@ class Planner {
 
   /// The container has ended. Docker restarts nothing: the policy is ours to keep.
   void restart(const Run& run, const InstanceRow& row, const Found& found) {
+    if (found.was_stopped && !found.is_dead && keeps_manual_stops(run.instance)) {
+      if (found.is_uncertain) return;
+      if (found.is_stopped_by_user) return report(run, row, stopped_by_user(run, found.id));
+    }
     if (found.was_stopped || found.is_dead) return end(found);
     const RestartPolicy& policy = find_spec(facts_.state, run.instance)->restart;
     const Tries::Row& tried = tries_.of(run);
@@ -267,7 +301,8 @@ class Planner {
         (policy.when == RestartWhen::always || (policy.when == RestartWhen::failed && has_failed));
     Seen seen{.state = RunState::waiting,
               .container = found.id,
-              .why = fmt::format("the container exited with code {}", found.exit_code),
+              .why = fmt::format("the container exited with code {}{}", found.exit_code,
+                                 found.was_out_of_memory ? " because it ran out of memory" : ""),
               .exit_code = found.exit_code,
               // With the same container, only this number shows that an exit is new.
               .restarts = found.reruns > 0 ? tried.restarts : std::bit_floor(tried.restarts)};
@@ -285,22 +320,26 @@ class Planner {
   /// Whether may_rerun() can have been true for an exited container of the instance.
   bool may_have_rerun(const InstanceKey& key) const {
     const auto stack = facts_.state.stacks.find(key.stack);
-    if (stack == facts_.state.stacks.end() || !stack->second.spec.has_compose_defaults)
+    if (stack == facts_.state.stacks.end() || !stack->second.spec.behavior().reruns_containers) {
       return false;
+    }
     const ServiceSpec* service = find_spec(facts_.state, key);
-    return service == nullptr ||
-           (service->restart.when != RestartWhen::never && !has_drive_mount(*service));
+    return service == nullptr || (service->restart.when != RestartWhen::never &&
+                                  drive_mounts_of(facts_.state, key).empty());
   }
 
   /// Whether the container starts again with its files and its host name, as under compose.
   bool may_rerun(const Run& run, const Found& found) const {
     const StackSpec& stack = facts_.state.stacks.at(run.instance.stack).spec;
-    if (!stack.has_compose_defaults || stack.is_swarm || has_lost_network(found)) return false;
+    if (!stack.behavior().reruns_containers || has_lost_network(found)) return false;
     // Fencing relies on an exited container to stay exited. The links in a subpath are checked
     // only for a new container.
     const ServiceSpec& service = *find_spec(facts_.state, run.instance);
     const auto has_subpath = [](const Mount& mount) { return !mount.subpath.empty(); };
-    if (has_drive_mount(service) || std::ranges::any_of(service.mounts, has_subpath)) return false;
+    if (!drive_mounts_of(facts_.state, run.instance).empty() ||
+        std::ranges::any_of(service.mounts, has_subpath)) {
+      return false;
+    }
     // The others would stay in the old network namespace. A new container replaces them too.
     const auto joins_it = [&run](const auto& other) {
       return network_owner(other.second) == run.instance.service;
@@ -390,8 +429,21 @@ class Planner {
     return !row.seen.container.empty() && find_spec(facts_.state, run.instance)->runs_once;
   }
 
+  void add_crashes(const Run& run, Seen& seen) const {
+    const Tries::Row& tried = tries_.of(run);
+    const bool is_last_exit = seen.state == RunState::failed || seen.state == RunState::completed;
+    const Seen& before = facts_.state.instances.at(run.instance).seen;
+    const bool is_known = tried.crashes >= before.crashes && !is_last_exit;
+    seen.crashes = is_known ? tried.crashes : before.crashes;
+    seen.crash_exit_code = is_known ? tried.crash_exit_code : before.crash_exit_code;
+    seen.was_out_of_memory =
+        is_known || is_last_exit ? tried.was_out_of_memory : before.was_out_of_memory;
+  }
+
   void report(const Run& run, const InstanceRow& row, Seen seen) {
     if (seen.container.empty() && keeps_container(run, row)) seen.container = row.seen.container;
+    if (row.seen.is_stopped_by_user && !has_running_container(seen)) return;
+    if (facts_.state.cluster.supports(feature::kFullReports)) add_crashes(run, seen);
     seen.at_ms = row.seen.at_ms;
     if (seen == row.seen) return;
     seen.at_ms = facts_.at_ms;
@@ -458,14 +510,29 @@ core::Time grace_of(const State& state, const Run& run) {
     return milliseconds(leaving->second.grace_ms);
   }
   const ServiceSpec* spec = find_spec(state, run.instance);
-  const std::uint64_t otherwise = state.settings.stop_grace_ms;
-  return milliseconds(spec == nullptr ? otherwise : spec->stop_grace_ms.value_or(otherwise));
+  if (spec != nullptr && spec->stop_grace_ms) return milliseconds(*spec->stop_grace_ms);
+  const auto row = state.instances.find(run.instance);
+  const bool has_default = row != state.instances.end() && row->second.stop_grace_ms != 0 &&
+                           !has_explicit_grace(state.settings);
+  return milliseconds(has_default ? row->second.stop_grace_ms : state.settings.stop_grace_ms);
 }
 
 core::Time stop_time_of(const State& state, const Found& found) {
   const core::Time grace = grace_of(state, found.run);
-  const bool is_default = state.settings.stop_grace_ms == FailoverSettings().stop_grace_ms;
-  return found.has_compose_grace && is_default ? std::min(grace, kComposeStopGrace) : grace;
+  if (!found.has_compose_grace || has_explicit_grace(state.settings)) return grace;
+  return std::min<core::Time>(grace, milliseconds(kComposeStopGraceMs));
+}
+
+bool are_reports_current(const State& state, core::NodeId self, const std::vector<Found>& found) {
+  std::set<std::string> running;
+  for (const Found& one : found) {
+    if (one.may_run()) running.insert(one.id);
+  }
+  return std::ranges::all_of(state.instances, [&](const auto& instance) {
+    const InstanceRow& row = instance.second;
+    return row.node != self || !has_running_container(row.seen) ||
+           running.contains(row.seen.container);
+  });
 }
 
 ReconcilePlan plan_reconcile(const ReconcileFacts& facts, const Tries& tries) {

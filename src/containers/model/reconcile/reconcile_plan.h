@@ -111,11 +111,14 @@ struct ReconcileFacts {
 /// instance is over before its next run begins, except for runs with LeavingRow::overlaps.
 ReconcilePlan plan_reconcile(const ReconcileFacts& facts, const Tries& tries);
 
-/// The time that a run of the instance has to stop (C15).
+/// The time that a run has to stop, for the stop itself, the guard and the leader.
 core::Time grace_of(const State& state, const Run& run);
 
-/// The time between the stop signal and the kill. It is at most grace_of(), on which the guard and
-/// the leader rely. Compose's shorter default applies unless an operator has set the cluster's.
+/// The time between the stop signal and the kill: grace_of(), except for a run that was placed
+/// below kOneGrace. The guard and the leader give such a run the cluster's longer default.
 core::Time stop_time_of(const State& state, const Found& found);
+
+/// Whether each container that the state shows as running on the node does run.
+bool are_reports_current(const State& state, core::NodeId self, const std::vector<Found>& found);
 
 }  // namespace container

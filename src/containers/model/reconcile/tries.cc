@@ -46,7 +46,15 @@ void Tries::observe(const State& state, core::NodeId self, const std::vector<Fou
     if (!is_ours) continue;
     // Docker lists a container that it is removing as ended, even if it never started.
     if (one.state == Found::State::ended && of(one.run).is_unstarted(one.id)) continue;
+    if (Row& tried = rows_[one.run]; tried.crashes < row->second.seen.crashes) {
+      const Seen& seen = row->second.seen;  // An earlier process has counted these.
+      tried.crashes = seen.crashes;
+      tried.crash_exit_code = seen.crash_exit_code;
+      tried.was_out_of_memory = seen.was_out_of_memory;
+    }
     observe(one, spec->restart, now);
+    // Any other service that a reboot has stopped waits for its dependencies again.
+    if (one.state == Found::State::ended && spec->runs_once) rows_[one.run].has_started = true;
     // An earlier process may have requested the start of a container that it created.
     const bool is_new = one.state == Found::State::created && !one.was_stopped;
     if (spec->runs_once && is_new) rows_[one.run].may_have_run.try_emplace(one.id, false);
@@ -66,6 +74,10 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     row.restarts = std::max(row.restarts, found.restarts);
   }
   if (found.state == Found::State::running) {
+    if (std::exchange(row.was_stopped, false)) {  // By `docker start`.
+      row.ended.reset();
+      row.up_since.reset();
+    }
     row.has_started = true;
     row.failures = 0;
     if (!row.up_since) row.up_since = now - found.ran_for;
@@ -78,10 +90,13 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
       row.check_at = std::min(row.check_at.value_or(window_end), window_end);
     }
   } else if (found.state == Found::State::ended && !row.ended) {
-    row.has_started = true;
     row.failures = 0;
     row.ended = now;
+    row.was_stopped = found.was_stopped;
     if (found.was_stopped) return;
+    row.has_started = true;
+    row.crashes += 1;
+    row.crash_exit_code = found.exit_code;
     // It may have been up for the window since it was last looked at.
     const core::Time up = row.up_since ? now - *row.up_since : found.ran_for;
     row.up_since.reset();  // A list may show the next start before its `reruns` does.
@@ -89,6 +104,9 @@ void Tries::observe(const Found& found, const RestartPolicy& policy, core::Time 
     row.not_before = now + (policy.delay_ms > 0 ? core::Time(milliseconds(policy.delay_ms))
                                                 : back_off(row.restarts));
     row.restarts += 1;
+  }
+  if (found.state == Found::State::ended && !found.was_stopped) {
+    row.was_out_of_memory = found.was_out_of_memory;
   }
 }
 

@@ -38,6 +38,10 @@ class Tries {
     /// For a one-off run: whether the command may have run in each container that this process has
     /// created, by container ID.
     std::map<std::string, bool> may_have_run;
+    std::uint32_t crashes = 0;  // As in Seen, with the two fields about the latest one.
+    std::int64_t crash_exit_code = 0;
+    bool was_out_of_memory = false;
+    bool was_stopped = false;  // The newest container did not end by itself.
     bool operator==(const Row&) const = default;
 
     /// Whether it is certain that neither this container of a one-off run nor a later one has

@@ -118,7 +118,8 @@ bool is_exited_server(const State& state, const InstanceKey& key, const Instance
 }
 
 bool is_retried_by_deploy(const State& state, const InstanceKey& key, const InstanceRow& row) {
-  return row.seen.state == RunState::failed || start_failures(row.seen) > 0 ||
+  return row.seen.state == RunState::failed || row.seen.is_stopped_by_user ||
+         start_failures(row.seen) > 0 ||
          (state.cluster.supports(feature::kComposeParity) && is_exited_server(state, key, row));
 }
 

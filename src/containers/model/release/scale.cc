@@ -9,6 +9,7 @@
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/compose/keys/no_effect.h"
 #include "containers/model/release/versions.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_groups.h"
 
@@ -52,8 +53,8 @@ std::string scale_obstacle(const StackSpec& stack, const std::string& name) {
     if (!writes || service.replicas <= 1 || service.may_share_writers) continue;
     return fmt::format(
         "several instances would write to {}:{}; mount it read-only, or allow this "
-        "with `x-clouduler: {{shared_writers: true}}`",
-        mount.source, mount.path);
+        "with `x-clouduler: {{shared_writers: true}}`. {}",
+        mount.source, mount.path, kSharedWritersRisk);
   }
   return shared_namespace_obstacle(stack, name);
 }
@@ -71,7 +72,7 @@ Words scale_warnings(const StackSpec& stack, const ServiceSpec& service) {
         "warning: the service has local volumes; replicas on one node share a named volume, and "
         "replicas on other nodes do not see its data");
   }
-  const bool has_neighbors = group_of(stack, service.name).size() > 1;
+  const bool has_neighbors = group_of(stack, service.name).services.size() > 1;
   if (has_neighbors && !service.networks.empty() && !is_on_cluster_network(stack, service)) {
     warnings.emplace_back(
         "warning: without the cluster network, replicas on other nodes cannot resolve the names "

@@ -151,6 +151,10 @@ Words version_changes(const SecretBox& secrets, const std::string& stack,
     lines.push_back(
         fmt::format("compose defaults: {}", after.spec.has_compose_defaults ? "on" : "off"));
   }
+  if (before.spec.has_failover_defaults() != after.spec.has_failover_defaults()) {
+    lines.push_back(
+        fmt::format("failover defaults: {}", after.spec.has_failover_defaults() ? "on" : "off"));
+  }
   if (uploads_of(before.spec, before.inputs).empty() ==
       uploads_of(after.spec, after.inputs).empty()) {
     add_input_changes(before, after, lines);

@@ -106,7 +106,7 @@ std::set<std::string> dependencies_of(const StackSpec& stack, const std::string&
 
 bool restarts_with_dependency(const StackSpec& before, const StackSpec& after,
                               const std::string& service) {
-  return after.has_compose_defaults &&
+  return after.behavior().restarts_dependents &&
          std::ranges::any_of(after.services.at(service).depends_on, [&](const Dependency& one) {
            return one.restarts && before.services.contains(one.service) &&
                   after.services.contains(one.service) &&
@@ -122,7 +122,8 @@ bool may_outlast_dependencies(const State& state, const std::string& stack, cons
     return false;
   }
   // An earlier stack may rely on its old code to stop before a migration, unless it rolls back.
-  if (!after.has_compose_defaults && wanted.update.on_failure != OnUpdateFailure::roll_back) {
+  if (!after.behavior().outlasts_dependencies &&
+      wanted.update.on_failure != OnUpdateFailure::roll_back) {
     return false;
   }
   const ServiceSpec& old = before.services.at(service);

@@ -147,6 +147,12 @@ StackSpec restored_spec(StackSpec earlier, const StackSpec& current) {
     earlier.has_compose_defaults = current.has_compose_defaults;
     earlier.is_swarm = current.is_swarm;
   }
+  earlier.resolved.reset();
+  if (!current.resolved) return earlier;
+  earlier.resolved = resolve_behavior({.has_compose_defaults = earlier.has_compose_defaults,
+                                       .is_swarm = earlier.is_swarm,
+                                       .has_failover_defaults = true,
+                                       .volume_folder = current.resolved->instance_folder});
   return earlier;
 }
 

@@ -5,7 +5,9 @@
 #include <chrono>
 #include <utility>
 
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -20,14 +22,19 @@ bool is_same_start(const Seen& before, const Seen& now) {
   return before == now || (before.container == now.container && !is_stable(before));
 }
 
-/// An old run that is stopping may still hold the instance's port, name or drive.
+/// A run that is stopping may still hold the instance's port, name or drive. A volume job can too.
 bool has_stopping_run(const State& state, const InstanceKey& key) {
   for (auto at = state.leaving.lower_bound({key, 0});
        at != state.leaving.end() && at->first.instance == key; ++at) {
     if (!at->second.overlaps && find_node(state, at->second.node)->is_reachable) return true;
     if (!at->second.claims.empty()) return true;
   }
-  return false;
+  if (state.instances.at(key).node != core::NodeId{}) return false;
+  const auto is_placed = [&state](const Writer& holder, const Claim&) {
+    return !state.leaving.contains(holder.run);
+  };
+  return (!state.volume_jobs.empty() && !find_hold(state, key).empty()) ||
+         find_writer(state.writers, claims_of(state, key, replicated_drives(state)), is_placed);
 }
 
 std::string failure_of(const InstanceRow& row, bool is_held_up, core::Time waited) {

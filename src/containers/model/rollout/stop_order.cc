@@ -21,7 +21,7 @@ auto leaving_runs_of(Leaving& leaving, const std::string& stack, const std::stri
 
 void order_stops(State& state, const std::string& stack) {
   const StackSpec& spec = state.stacks.at(stack).spec;
-  if (!spec.has_compose_defaults) return;
+  if (!spec.behavior().stops_dependents_first) return;
   std::vector<std::pair<std::string, std::set<std::string>>> services;
   services.reserve(spec.services.size());
   for (const auto& [name, service] : spec.services) {

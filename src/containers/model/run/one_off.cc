@@ -6,9 +6,11 @@
 #include <set>
 
 #include "containers/model/apply/check_stack.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/run/one_off_writers.h"
 #include "containers/model/secret/environment.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -33,6 +35,7 @@ ServiceSpec one_off_service(ServiceSpec service, const OneOffRequest& request) {
     // Without a size, the defaults of Docker's configuration would apply.
     service.logging = {.driver = "json-file", .options = {{"max-size", "1000t"}}};
   }
+  if (request.allows_second_writer) service.second_writer_of = request.stack;
   service.update = {};
   service.rollback.reset();
   service.stop_delay_ms = 0;
@@ -121,6 +124,13 @@ core::Result<core::NodeId> choose_one_off_node(const State& state, const std::st
                                                const ServiceSpec& service) {
   const StackSpec& spec = state.stacks.at(stack).spec;
   if (const auto node = find_data_node(state, stack, service)) return *node;
+  const auto is_leaving = [&state](const Writer& holder, const Claim&) {
+    return state.leaving.contains(holder.run);
+  };
+  const auto shared = claims_of(state, {stack, service.name, 1}, replicated_drives(state));
+  if (const auto holder = find_writer(state.writers, shared, is_leaving)) {
+    return node_of(state, *holder);
+  }
   if (!local_data_of(spec, stack, service).empty()) {
     return only_possible_node(state, stack, service);
   }
@@ -199,11 +209,10 @@ bool is_awaited_one_off(const State& state, const InstanceRow& ended) {
   const auto& drives = state.nodes.at(ended.node).facts.drives;
   return std::ranges::any_of(state.instances, [&](const auto& other) {
     if (other.second.node != core::NodeId{} || is_completed(other.second)) return false;
-    return std::ranges::any_of(
-        claims_of(*find_spec(state, other.first), drives), [&](const Claim& wanted) {
-          return std::ranges::any_of(ended.claims,
-                                     [&](const Claim& held) { return excludes(held, wanted); });
-        });
+    return std::ranges::any_of(claims_of(state, other.first, drives), [&](const Claim& wanted) {
+      return std::ranges::any_of(ended.claims,
+                                 [&](const Claim& held) { return excludes(held, wanted); });
+    });
   });
 }
 
@@ -219,6 +228,9 @@ InstanceKey one_off_instance(const OneOffRequest& request) {
 core::Result<DeployStack> plan_one_off(const State& state, const SecretBox& secrets,
                                        const OneOffRequest& request) {
   TRY(const ServiceSpec* const original, find_runnable(state, request));
+  if (request.allows_second_writer) {
+    TRY_VOID(state.cluster.require(feature::kFailoverGroups.named("a second writer")));
+  }
   for (const DataPin& pin : data_pins(state, {request.stack, request.service, 1})) {
     if (pin.node != core::NodeId{} || pin.may_fail_over) continue;
     return core::fail(core::Errc::conflict,
@@ -239,6 +251,11 @@ core::Result<DeployStack> plan_one_off(const State& state, const SecretBox& secr
   command.is_new = true;
   command.spec.has_compose_defaults = spec.has_compose_defaults;
   command.spec.is_swarm = spec.is_swarm;
+  command.spec.resolved = spec.resolved;
+  if (std::optional<StackBehavior>& behavior = command.spec.resolved) {
+    behavior->has_stable_names = behavior->keeps_manual_stops = false;
+    behavior->instance_folder.clear();
+  }
   command.cause = {.kind = DeployCause::Kind::run,
                    .service = fmt::format("{}.{}", request.stack, request.service)};
   add_one_off_networks(state, request.stack, node, service, command.spec);

@@ -33,6 +33,7 @@ struct OneOffRequest {
   OneOffOutput output = OneOffOutput::unspecified;
   bool has_stdin = false;  // Both need OneOffOutput::attach.
   bool has_terminal = false;
+  bool allows_second_writer = false;  // The run may write beside the stack's running writers.
 };
 
 /// The only instance of the temporary stack.

@@ -15,7 +15,7 @@ namespace {
 std::vector<Claim> written_data(const StackSpec& spec, const std::string& stack,
                                 const ServiceSpec& service,
                                 const std::map<std::string, Drive>& drives) {
-  std::vector<Claim> claims = claims_of(service, drives);
+  std::vector<Claim> claims = write_claims_of(service, drives);
   for (const Mount& mount : service.mounts) {
     if (mount.kind != MountKind::volume || mount.read_only || mount.source.empty()) continue;
     claims.push_back({"", volume_name(spec, stack, mount.source), service.may_share_writers});
@@ -40,10 +40,15 @@ std::vector<Claim> held_data(const State& state, const InstanceKey& key, const I
                              const std::map<std::string, Drive>& drives) {
   const ServiceSpec& service = *find_spec(state, key);
   if (is_stopped(state, key, row)) return {};
-  if (has_finished(row)) return service.runs_once ? std::vector<Claim>() : row.claims;
-  std::vector<Claim> claims =
-      written_data(state.stacks.at(key.stack).spec, key.stack, service, drives);
-  claims.insert(claims.end(), row.claims.begin(), row.claims.end());
+  std::vector<Claim> claims = row.claims;
+  std::erase_if(claims, [](const Claim& claim) { return claim.is_member; });
+  if (has_finished(row)) {
+    // The scheduler places a run beside the finished member of a group.
+    const bool has_groups = state.stacks.at(key.stack).spec.behavior().groups_by_path;
+    return service.runs_once || has_groups ? std::vector<Claim>() : claims;
+  }
+  const auto declared = written_data(state.stacks.at(key.stack).spec, key.stack, service, drives);
+  claims.insert(claims.begin(), declared.begin(), declared.end());
   return claims;
 }
 
@@ -64,7 +69,8 @@ tl::unexpected<core::Error> refuse_second_writer(const State& state, const Insta
   }
   return core::fail(core::Errc::conflict,
                     fmt::format("{0} writes to {1}; stop it first with `clouduler service scale "
-                                "{2}.{3}=0`, or use `clouduler instance exec {0}`",
+                                "{2}.{3}=0`, use `clouduler instance exec {0}`, or pass "
+                                "--allow-second-writer if the program supports two writers",
                                 text_of(writer), data, writer.stack, writer.service));
 }
 
@@ -102,6 +108,8 @@ core::Result<void> check_one_off_writers(const State& state, const std::string& 
     if (own.empty() || (service.replicas == 0 && !service.is_global)) continue;
     for (const auto& [key, row] : state.instances) {
       if (key.stack == stack || (!service.runs_once && !find_spec(state, key)->runs_once)) continue;
+      const std::string& consent = find_spec(state, key)->second_writer_of;
+      if (service.second_writer_of == owning_stack(state, key.stack) || consent == stack) continue;
       const std::string data = contested_data(own, held_data(state, key, row, drives));
       if (!data.empty()) return refuse_second_writer(state, key, data);
     }

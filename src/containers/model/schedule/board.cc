@@ -4,10 +4,11 @@
 #include <tuple>
 
 #include "containers/model/network/node_health.h"
+#include "containers/model/placement/claim_rules.h"
 
 namespace container {
 
-Board::Board(const State& state) : state_(state) {
+Board::Board(const State& state) : state_(state), replicated_(replicated_drives(state)) {
   seats_.reserve(state.nodes.size());
   const NetworkHealth health(state);
   for (const auto& [id, row] : state.nodes) {

@@ -54,6 +54,8 @@ class Board {
   const std::vector<Slot>& slots() const { return slots_; }
   const std::vector<ServiceSlots>& services() const { return services_; }
 
+  const std::map<std::string, Drive>& replicated() const { return replicated_; }
+
   std::uint32_t seat_of(core::NodeId node) const;
   /// None: npos of services().
   std::size_t service_at(const std::string& stack, const std::string& name) const;
@@ -72,6 +74,7 @@ class Board {
   void unload(Seat& seat, const ServiceSpec& spec, const InstanceKey* instance);
 
   const State& state_;
+  const std::map<std::string, Drive> replicated_;
   std::vector<Seat> seats_;
   std::vector<Slot> slots_;
   std::vector<ServiceSlots> services_;

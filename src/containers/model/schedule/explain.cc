@@ -8,10 +8,12 @@
 
 #include "containers/model/apply/generation.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
 #include "containers/model/schedule/unit.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_groups.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -72,14 +74,14 @@ std::string member_names(const Board& board, const std::vector<Member>& members,
 }
 
 /// Whom an instance that suits `seat` waits for; empty: nobody.
-std::string explain_writer(const State& state, const ServiceSpec& spec, const Seat& seat) {
-  const std::vector<Claim> claims = claims_of(spec, seat.row->facts.drives);
+std::string explain_writer(const State& state, const InstanceKey& instance, const Seat& seat) {
+  const std::vector<Claim> claims = claims_of(state, instance, seat.row->facts.drives);
   if (const std::string* drive = find_contested_drive(state, claims)) {
     return fmt::format(
         "waiting for containers from before the forced quorum recovery to stop writing to drive {}",
         *drive);
   }
-  const auto writer = find_writer(state.writers, claims);
+  const auto writer = find_blocker(state, instance, seat.id, claims);
   if (!writer) return "";
   const auto leaving = state.leaving.find(*writer);
   const std::string name = text_of(writer->instance);
@@ -185,7 +187,7 @@ Explanation explain(const Board& board, const InstanceKey& instance) {
     // Other nodes are no candidates for a global instance, so their problems do not matter.
     if (service.spec->is_global && core::raw(seat.id) != instance.slot) continue;
     if (!failures.try_node(need, seat, !spread || spread->has_room(at))) continue;
-    const std::string writer = explain_writer(state, *service.spec, seat);
+    const std::string writer = explain_writer(state, instance, seat);
     return {writer.empty() ? "waiting for the leader to assign a node" : writer};
   }
   if (unit.seat != kNowhere) {

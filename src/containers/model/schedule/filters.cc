@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "containers/model/network/host_routes.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -165,6 +166,11 @@ constexpr Filter kPresent[] = {
      [](const Need&, const Seat&) {
        return std::string("the instance's volumes are on another node");
      }},
+    {always,
+     [](const Need& need, const Seat& seat) {
+       return !seat.row->facts.is_disk_full || std::ranges::count(need.with_data, seat.id) > 0;
+     },
+     [](const Need&, const Seat&) { return std::string("the disk is full"); }},
     {[](const Need& need) { return need.reserved != Resources{}; }, has_resources,
      [](const Need&, const Seat&) {
        return std::string("not enough unreserved CPU, memory or PIDs");
@@ -184,10 +190,13 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
   Need::Lasting& lasting = need.lasting;
   lasting.constraints.insert(lasting.constraints.end(), spec.constraints.begin(),
                              spec.constraints.end());
-  for (const Mount& mount : spec.mounts) {
-    if (mount.kind != MountKind::drive) continue;
+  for (const Mount& mount : drive_mounts_of(board.state(), *slot.key)) {
     insert(lasting.drives, mount.source);
     if (!mount.read_only) insert(lasting.written, mount.source);
+  }
+  for (const Claim& claim : claims_of(board.state(), *slot.key, board.replicated())) {
+    insert(lasting.drives, claim.drive);
+    insert(lasting.written, claim.drive);
   }
   if (is_on_cluster_network(board.state().stacks.at(slot.key->stack).spec, spec)) {
     lasting.uses_cluster_network = true;
@@ -195,14 +204,17 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
   if (spec.is_global) need.only.push_back(core::NodeId{static_cast<std::uint32_t>(slot.key->slot)});
   for (const DataPin& pin : data_pins(board.state(), *slot.key)) {
     if (!pin.may_fail_over) need.only.push_back(pin.node);
+    need.with_data.push_back(pin.node);
   }
+  if (spec.is_global) need.with_data.push_back(slot.row->last);
   need.reserved.nano_cpus += spec.reservations.nano_cpus;
   need.reserved.memory_bytes += spec.reservations.memory_bytes;
   need.reserved.pids += spec.reservations.pids;
   for (const PublishedPort& port : spec.ports) {
     if (port.host_port != 0 && port.mode != PortMode::ingress) need.ports.push_back(port);
     const NodeRow* owner = find_address_owner(board.state(), port.host_ip);
-    if (owner != nullptr && board.state().stacks.at(slot.key->stack).spec.has_compose_defaults) {
+    if (owner != nullptr &&
+        board.state().stacks.at(slot.key->stack).spec.behavior().follows_port_addresses) {
       need.address_owners.push_back(owner);
     }
   }

@@ -21,6 +21,7 @@ struct Need {
   Lasting lasting;
   std::vector<core::NodeId> only;  // It must be each of these: their volumes are there (Q13), or
                                    // they are a global service's instance for that node.
+  std::vector<core::NodeId> with_data;  // Nodes that may take them even with a full disk.
   // Of what it has to do already.
   Resources reserved;
   std::vector<PublishedPort> ports;

@@ -10,6 +10,7 @@
 #include "containers/model/placement/runs.h"
 #include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/drain.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
 

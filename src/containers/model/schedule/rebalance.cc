@@ -8,12 +8,14 @@
 #include <tuple>
 #include <utility>
 
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
 #include "containers/model/schedule/unit.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 
 namespace container {
@@ -61,6 +63,9 @@ std::string reason_to_stay(const State& state, const InstanceKey& key, const Ins
   if (service.is_global) return "its service is global";
   if (is_run_to_completion(stack, key.service)) return "it is a job or a one-off run";
   if (has_data_on(node, key, service)) return "it has data on its node";
+  if (key.slot == 1 && is_host_bound(stack.spec, service)) {
+    return "it works only beside other services of its stack";
+  }
   if (!takes_work(node)) return "its node is not active";
   if (row.is_outdated || find_open_update(stack, key.service) != nullptr) {
     return "its service is being updated";
@@ -122,7 +127,7 @@ class Rebalancer {
   struct Group {
     std::vector<Member> members;
     std::uint32_t seat = kNowhere;
-    std::vector<const ServiceSpec*> services = {};  // Also those whose instance has completed.
+    std::vector<InstanceKey> instances = {};  // Also those that have completed.
     Need need = {};
     Words interrupts = {};
     bool has_moved = false;
@@ -160,12 +165,13 @@ class Rebalancer {
     if (!unit.waiting.empty() || !unit.apart.empty()) obstacle = "its group is being placed";
     for (const InstanceKey& key : beside(stack, *slot_of(unit.placed.front()).key)) {
       const ServiceSpec& service = stack.services.at(key.service);
-      group.services.push_back(&service);
+      group.instances.push_back(key);
       const auto row = state_.instances.find(key);
       if (row == state_.instances.end()) continue;
       const bool is_active = row->second.node != core::NodeId{} && !is_completed(row->second);
       const std::string why = is_active ? reason_to_stay(state_, key, row->second) : "";
       if (!why.empty()) pinned_[key] = why;
+      if (find_one_off_member(state_, key)) obstacle = "a one-off run uses its volumes";
       if (!why.empty() || is_tied(service)) obstacle = "it must stay with " + text_of(key);
     }
     if (!obstacle.empty()) {
@@ -189,11 +195,12 @@ class Rebalancer {
   }
 
   bool can_run_on(const Group& group, const Seat& seat) const {
-    const auto has_its_drives = [&seat](const ServiceSpec* service) {
-      return find_missing_drive(*seat.row, *service) == nullptr;
+    const auto has_its_drives = [&](const InstanceKey& instance) {
+      return find_missing_drive(state_, instance, *seat.row).empty();
     };
     return fits(lasting_filters(), group.need, seat) && fits(present_filters(), group.need, seat) &&
-           may_have_images(group.need, seat) && std::ranges::all_of(group.services, has_its_drives);
+           may_have_images(group.need, seat) &&
+           std::ranges::all_of(group.instances, has_its_drives);
   }
 
   /// The seats that are better than the group's own for one of its services and worse for none,

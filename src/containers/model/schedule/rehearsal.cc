@@ -20,17 +20,6 @@ using std::chrono::milliseconds;
 /// not.
 constexpr int kMostSteps = 100;
 
-bool has_majority_without(const State& state, core::NodeId node) {
-  std::size_t voters = 0;
-  std::size_t answering = 0;
-  for (const auto& [id, row] : state.nodes) {
-    if (row.role != NodeRole::voter || row.epoch == core::Epoch{}) continue;
-    voters += 1;
-    answering += id != node && row.is_reachable ? 1 : 0;
-  }
-  return 2 * answering > voters;
-}
-
 class Leader {
  public:
   Leader(const State& state, core::NodeId node) : node_(node) {
@@ -120,6 +109,17 @@ class Leader {
 };
 
 }  // namespace
+
+bool has_majority_without(const State& state, core::NodeId node) {
+  std::size_t voters = 0;
+  std::size_t answering = 0;
+  for (const auto& [id, row] : state.nodes) {
+    if (row.role != NodeRole::voter || row.epoch == core::Epoch{}) continue;
+    voters += 1;
+    answering += id != node && row.is_reachable ? 1 : 0;
+  }
+  return 2 * answering > voters;
+}
 
 Rehearsal rehearse_death(const State& state, core::NodeId node) {
   return Leader(state, node).run();

@@ -18,6 +18,9 @@ struct Rehearsal {
   std::map<Run, HandoverWait> waits;         // Whom others wait for then, for ever.
 };
 
+/// Whether most voters are reachable and are not `node`.
+bool has_majority_without(const State& state, core::NodeId node);
+
 /// Has the planners of a leader decide on a copy of the state, and applies what they say. `node`
 /// must be one of its nodes. Everybody else does at once as they are told.
 Rehearsal rehearse_death(const State& state, core::NodeId node);

@@ -7,12 +7,14 @@
 
 #include "containers/model/apply/generation.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/spread.h"
 #include "containers/model/schedule/standby.h"
 #include "containers/model/schedule/unit.h"
 #include "containers/model/schedule/updates.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -40,7 +42,8 @@ class Scheduler {
         if (at.seat == kNowhere || is_completed(*at.row)) continue;
         const NodeRow& node = *board_.seats()[at.seat].row;
         // Its node has said that nothing of it runs, and cannot start it either.
-        const bool is_stranded = at.row->seen.state == RunState::stopped && !node.facts.has_engine;
+        const bool is_stranded = at.row->seen.state == RunState::stopped &&
+                                 !at.row->seen.is_stopped_by_user && !node.facts.has_engine;
         const bool may_stay =
             node.is_reachable && node.availability != Availability::drained && !is_stranded;
         if (!may_stay && !drains_in_turn(state_, *at.key, *at.row)) withdraw({slot, i});
@@ -85,7 +88,7 @@ class Scheduler {
   bool is_wrong(const Slot& slot, const ServiceSpec& spec) const {
     if (is_completed(*slot.row)) return false;
     if (slot.seat == kNowhere) return true;
-    return is_misplaced(*board_.seats()[slot.seat].row, spec) || waits_for_image(slot, spec);
+    return is_misplaced(board_, slot) || waits_for_image(slot, spec);
   }
 
   bool waits_for_image(const Slot& slot, const ServiceSpec& spec) const {
@@ -196,13 +199,14 @@ class Scheduler {
     for (const Filter& filter : present_filters()) {
       if (filter.applies(need)) present.push_back(filter);
     }
+    const std::vector<std::uint32_t> preferred = asked_for(unit);  // It can add candidates.
     const std::vector<std::uint32_t>& candidates = candidates_for(need.lasting);
     const auto is_free = [&](std::uint32_t seat) {
       const Seat& at = board_.seats()[seat];
       return seat != except && spread_->has_room(seat) && fits(present, need, at) &&
              (!with_images || may_have_images(need, at));
     };
-    for (const std::uint32_t seat : asked_for(unit)) {
+    for (const std::uint32_t seat : preferred) {
       if (std::binary_search(candidates.begin(), candidates.end(), seat) && is_free(seat)) {
         return seat;
       }
@@ -216,7 +220,7 @@ class Scheduler {
 
   /// Where an operator wants them, then where they were, then who has fetched ahead: their images
   /// are there.
-  std::vector<std::uint32_t> asked_for(const Unit& unit) const {
+  std::vector<std::uint32_t> asked_for(const Unit& unit) {
     std::vector<std::uint32_t> seats;
     const auto look_at = [&](core::NodeId InstanceRow::*field) {
       for (const Member& member : unit.waiting) {
@@ -235,7 +239,10 @@ class Scheduler {
         }
       }
     }
+    if (const std::uint32_t seat = seat_of_one_off(unit); seat != kNowhere) seats.push_back(seat);
     look_at(&InstanceRow::last);
+    const std::vector<std::uint32_t> shared = seats_of_stack(unit);
+    seats.insert(seats.end(), shared.begin(), shared.end());
     for (const Member& member : unit.waiting) {
       const Slot& slot = board_.slots()[member.slot];
       if (slot.row->last == core::NodeId{}) continue;  // Nobody has fetched anything yet.
@@ -244,6 +251,56 @@ class Scheduler {
       if (seat != kNowhere) seats.push_back(seat);
     }
     return seats;
+  }
+
+  /// A one-off run that began while its group had no node decides where the group starts.
+  std::uint32_t seat_of_one_off(const Unit& unit) const {
+    if (unit.waiting.empty() || state_.writers.empty()) return kNowhere;
+    const InstanceKey& key = *board_.slots()[unit.waiting.front().slot].key;
+    const auto is_other = [this](const Writer& holder, const Claim&) {
+      return state_.leaving.contains(holder.run) ||
+             !find_spec(state_, holder.run.instance)->runs_once;
+    };
+    const auto run =
+        find_writer(state_.writers, claims_of(state_, key, board_.replicated()), is_other);
+    return run ? board_.seat_of(node_of(state_, *run)) : kNowhere;
+  }
+
+  /// For a unit that is_host_bound(): the seats of its stack's local data, then of its other such
+  /// instances, and then one that suits all those that wait.
+  std::vector<std::uint32_t> seats_of_stack(const Unit& unit) {
+    const auto is_bound = [this](Member member) {
+      const ServiceSlots& service = board_.services()[member.service];
+      return board_.slots()[member.slot].key->slot == 1 &&
+             is_host_bound(*service.of, *service.spec);
+    };
+    const auto own = std::ranges::find_if(unit.waiting, is_bound);
+    if (own == unit.waiting.end()) return {};
+    const ServiceSlots& of = board_.services()[own->service];
+    std::vector<std::uint32_t> with_data;
+    std::vector<std::uint32_t> placed;
+    std::map<std::uint32_t, Member> waiting;
+    for (const auto& [name, spec] : of.of->services) {
+      const auto index = static_cast<std::uint32_t>(board_.service_at(*of.stack, name));
+      const Member first{board_.services()[index].first, index};
+      if (first.slot == board_.services()[index].end || !is_bound(first)) continue;
+      const Slot& slot = board_.slots()[first.slot];
+      for (const DataPin& pin : data_pins(state_, *slot.key)) {
+        if (!pin.may_fail_over) with_data.push_back(board_.seat_of(pin.node));
+      }
+      if (is_completed(*slot.row) || waiting.contains(first.slot)) continue;
+      placed.push_back(slot.seat);
+      if (slot.seat != kNowhere) continue;
+      for (const Member& member : unit_of(board_, first).waiting) waiting[member.slot] = member;
+    }
+    Need need;
+    for (const auto& [slot, member] : waiting) add_to(need, member);
+    with_data.insert(with_data.end(), placed.begin(), placed.end());
+    // Without members, the search asks for no seat, and so does not come back here.
+    const bool is_first = board_.slots()[own->slot].row->last == core::NodeId{};
+    if (is_first) with_data.push_back(find_best_seat(need, Unit(), kNowhere, true));
+    std::erase(with_data, kNowhere);
+    return with_data;
   }
 
   /// Seats that suit by what lasts, ascending. Most services ask for the same.
@@ -277,14 +334,15 @@ class Scheduler {
       const Slot& slot = board_.slots()[member.slot];
       const Seat& node = board_.seats()[seat];
       if (is_stopped(state_.stacks.at(slot.key->stack), slot.key->service)) continue;
-      const std::vector<Claim> claims = claims_of(spec, node.row->facts.drives);
+      const std::vector<Claim> claims = claims_of(state_, *slot.key, node.row->facts.drives);
       if (!find_hold(state_, *slot.key).empty() ||
-          find_contested_drive(state_, claims) != nullptr || find_writer(state_.writers, claims) ||
-          find_writer(planned_, claims) || !reserve_addresses(board_.services()[member.service])) {
+          find_contested_drive(state_, claims) != nullptr ||
+          is_blocked(*slot.key, node.id, claims) ||
+          !reserve_addresses(board_.services()[member.service])) {
         if (slot.row->last == node.id) board_.reserve_ports(member.slot, spec, seat);
         continue;
       }
-      for (const Claim& claim : claims) planned_.insert({claim, {*slot.key, 0}});
+      for (const Claim& claim : claims) planned_.insert({claim, {*slot.key, core::raw(node.id)}});
       note_driver_volumes(member, node.id);
       commands_.push_back(PlaceInstance{.lead = state_.lead.index,
                                         .instance = *slot.key,
@@ -294,6 +352,33 @@ class Scheduler {
       board_.move(member.slot, spec, seat);
       if (member.service == service) spread_->add(seat);
     }
+  }
+
+  /// Also withdraws the completed and the outdated members that keep the instance's group on
+  /// another node. An outdated one may be waiting for this instance.
+  bool is_blocked(const InstanceKey& key, core::NodeId node, const std::vector<Claim>& claims) {
+    const bool has_groups = state_.stacks.at(key.stack).spec.behavior().groups_by_path;
+    const auto is_in_group = [&](const Writer& other, const Claim&) {
+      return has_groups && other.run.instance.stack == key.stack &&
+             other.run.epoch == core::raw(node);
+    };
+    if (!find_blocker(state_, key, node, claims)) {
+      return find_writer(planned_, claims, is_in_group).has_value();
+    }
+    const auto release = [&](const Writer& holder, const Claim&) {
+      const InstanceKey& other = holder.run.instance;
+      if (state_.leaving.contains(holder.run) || other.stack != key.stack) return true;
+      const InstanceRow& row = state_.instances.at(other);
+      const bool yields =
+          is_completed(row) ? has_groups : row.is_outdated && holder.claim.is_member;
+      if (yields && row.node != node && released_.insert(holder.run).second) {
+        commands_.push_back(WithdrawInstance{
+            .lead = state_.lead.index, .instance = other, .epoch = row.epoch, .at_ms = at_ms_});
+      }
+      return true;
+    };
+    (void)find_writer(state_.writers, claims, release);
+    return true;
   }
 
   /// A new volume has no row yet that would bring its other users to the same node.
@@ -322,7 +407,8 @@ class Scheduler {
   std::vector<bool> done_;        // Slots that were looked at, with their units.
   std::optional<Spread> spread_;  // Of the service that is settled.
   std::vector<std::pair<Need::Lasting, std::vector<std::uint32_t>>> candidates_;
-  std::set<Writer> planned_;
+  std::set<Writer> planned_;  // Each has its node in place of an epoch.
+  std::set<Run> released_;
   std::map<std::string, core::NodeId> planned_volumes_;  // Those with a driver, by name.
   std::map<std::string, std::uint64_t>
       free_addresses_;  // By network, after the planned placements.

@@ -1,6 +1,10 @@
 #include "containers/model/schedule/unit.h"
 
+#include <algorithm>
+
 #include "containers/model/placement/constraints.h"
+#include "containers/model/run/one_off_writers.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -20,34 +24,41 @@ void add(Unit& unit, const Board& board, Member member) {
     return;
   }
   unit.placed.push_back(member);
-  const NodeRow& node = *board.seats()[slot.seat].row;
-  if (is_misplaced(node, *board.services()[member.service].spec)) unit.is_misplaced = true;
+  if (is_misplaced(board, slot)) unit.is_misplaced = true;
 }
 
 }  // namespace
 
-bool is_misplaced(const NodeRow& node, const ServiceSpec& spec) {
+bool is_misplaced(const Board& board, const Slot& slot) {
+  const NodeRow& node = *board.seats()[slot.seat].row;
   // A paused node gets no new work, but its instances still fail over.
   const bool is_paused =
       node.availability == Availability::paused && node.is_reachable && node.facts.has_engine;
-  return (takes_work(node) || is_paused) && find_missing_drive(node, spec) != nullptr;
+  if (!takes_work(node) && !is_paused) return false;
+  const Seen& seen = slot.row->seen;
+  const bool cannot_start = node.facts.is_disk_full && !has_running_container(seen) &&
+                            !seen.is_stopped_by_user && !has_finished(*slot.row) &&
+                            !find_spec(board.state(), *slot.key)->is_global;
+  const auto has_data_there = [&](const InstanceKey& member) {
+    return std::ranges::count(data_pins(board.state(), member), slot.row->node, &DataPin::node) > 0;
+  };
+  const StackSpec& stack = board.state().stacks.at(slot.key->stack).spec;
+  return (cannot_start && std::ranges::none_of(beside(stack, *slot.key), has_data_there)) ||
+         !find_missing_drive(board.state(), *slot.key, node).empty();
 }
 
 Unit unit_of(const Board& board, Member member) {
   Unit unit;
   const ServiceSlots& service = board.services()[member.service];
-  const bool is_alone = service.spec->is_global || board.slots()[member.slot].key->slot != 1;
-  if (is_alone) {
-    add(unit, board, member);
-    return unit;
-  }
-  for (const std::string& name : group_of(*service.of, *service.name)) {
-    const std::size_t found = board.service_at(*service.stack, name);
-    const ServiceSlots& other = board.services()[found];
-    // Its first instance is its first slot.
-    if (other.first != other.end) {
-      add(unit, board, {other.first, static_cast<std::uint32_t>(found)});
+  for (const InstanceKey& key : beside(*service.of, *board.slots()[member.slot].key)) {
+    if (key == *board.slots()[member.slot].key) {
+      add(unit, board, member);
+      continue;
     }
+    const auto found = static_cast<std::uint32_t>(board.service_at(key.stack, key.service));
+    // Its slots are in the order of their numbers.
+    const auto slot = static_cast<std::uint32_t>(board.services()[found].first + key.slot - 1);
+    if (slot < board.services()[found].end) add(unit, board, {slot, found});
   }
   return unit;
 }

@@ -21,8 +21,9 @@ struct Unit {
   std::vector<Member> apart;      // Placed elsewhere: they had no group before a service joined it.
 };
 
-/// Whether the node lost a drive that the service uses, and is well otherwise.
-bool is_misplaced(const NodeRow& node, const ServiceSpec& spec);
+/// Whether the placed instance's node is well, except that it has lost one of the instance's
+/// drives, or has a full disk and no running container of the instance.
+bool is_misplaced(const Board& board, const Slot& slot);
 
 /// The unit of that instance. What has completed is left out.
 Unit unit_of(const Board& board, Member member);

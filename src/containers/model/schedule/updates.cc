@@ -7,8 +7,10 @@
 #include "containers/model/placement/constraints.h"
 #include "containers/model/rollout/dependents.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/run_status.h"
+#include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -139,8 +141,9 @@ class ServiceUpdate {
                               update_->previous != core::Index{};
       return rolls_back ? UpdatePhase::rolling_back : UpdatePhase::paused;
     }
-    const bool is_open = std::ranges::any_of(
-        members_, [](const Member& one) { return one.row->is_outdated || one.is_monitored; });
+    const bool is_open = std::ranges::any_of(members_, [this](const Member& one) {
+      return one.row->is_outdated || one.is_monitored || awaits_follow(state_, *one.key);
+    });
     if (is_back) return is_open ? UpdatePhase::rolling_back : UpdatePhase::rolled_back;
     return is_open ? UpdatePhase::updating : UpdatePhase::completed;
   }

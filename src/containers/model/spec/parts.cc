@@ -21,33 +21,11 @@ ServiceSpec container_part(ServiceSpec spec) {
   });
   std::erase_if(spec.ports,
                 [](const PublishedPort& port) { return port.mode == PortMode::ingress; });
-  for (Mount& mount : spec.mounts) drop_first_start_options(mount);
+  for (Mount& mount : spec.mounts) {
+    drop_first_start_options(mount);
+    mount.host_path = HostPath::unknown;
+  }
   return spec;
-}
-
-bool is_local(const Mount& mount) {
-  if (mount.kind == MountKind::volume) return true;
-  return mount.kind == MountKind::bind && !mount.read_only && !is_of_the_machine(mount.source);
-}
-
-/// Returns the resources that force services onto one node. The first letter gives the kind: `n`
-/// for a single-node network, `v` for a local volume, and `s` for a shared network namespace.
-std::set<std::string> ties_of(const StackSpec& stack, const ServiceSpec& spec) {
-  std::set<std::string> ties;
-  for (const NetworkUse& use : spec.networks) {
-    if (!is_cluster_network(stack, use)) ties.insert("n" + use.network);
-  }
-  for (const Mount& mount : spec.mounts) {
-    if (is_local(mount) && !mount.source.empty()) ties.insert("v" + mount.source);
-  }
-  if (const std::string owner = network_owner(spec); !owner.empty()) ties.insert("s" + owner);
-  const auto joins_it = [&spec](const auto& other) {
-    return !other.second.network_mode.empty() && network_owner(other.second) == spec.name;
-  };
-  if (!spec.name.empty() && std::ranges::any_of(stack.services, joins_it)) {
-    ties.insert("s" + spec.name);
-  }
-  return ties;
 }
 
 }  // namespace
@@ -56,6 +34,12 @@ bool is_of_the_machine(std::string_view path) {
   const auto is_within = [path](std::string_view folder) { return path.starts_with(folder); };
   constexpr std::string_view kFolders[] = {"/dev/", "/proc/", "/run/", "/sys/", "/var/run/"};
   return std::any_of(std::begin(kFolders), std::end(kFolders), is_within);
+}
+
+bool is_local(const Mount& mount) {
+  if (mount.kind == MountKind::volume || mount.host_path == HostPath::data) return true;
+  return mount.kind == MountKind::bind && mount.host_path == HostPath::unknown &&
+         !mount.read_only && !is_of_the_machine(mount.source);
 }
 
 void drop_first_start_options(Mount& mount) {
@@ -162,6 +146,25 @@ std::string container_name_of(const InstanceKey& instance, const ServiceSpec& se
   return instance.stack + "-" + instance.service + "-" + std::to_string(instance.slot);
 }
 
+std::string default_host_name(const StackSpec& stack, const InstanceKey& instance) {
+  constexpr std::size_t kMaxLength = 63;
+  constexpr std::size_t kHashLength = 9;
+  const ServiceSpec& service = stack.services.at(instance.service);
+  if (!stack.behavior().has_stable_names || !service.hostname.empty() ||
+      service.network_mode == "host" || !network_owner(service).empty() ||
+      !service.engine.uts_mode.empty()) {
+    return "";
+  }
+  // Programs look their own container up by the host name, so the two names are equal if possible.
+  const std::string whole = container_name_of(instance, service);
+  std::string name = whole;
+  std::ranges::replace_if(
+      name, [](char c) { return c == '_' || c == '.'; }, '-');
+  if (name.size() <= kMaxLength) return name;
+  return fmt::format("{}-{:08x}", name.substr(0, kMaxLength - kHashLength),
+                     core::extend_crc64(0, whole) >> 32U);
+}
+
 std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
                                     const ServiceSpec& spec) {
   std::set<std::string> data;
@@ -171,40 +174,6 @@ std::set<std::string> local_data_of(const StackSpec& stack, const std::string& s
     data.insert(is_path ? mount.source : volume_name(stack, stack_name, mount.source));
   }
   return data;
-}
-
-std::vector<std::string> group_of(const StackSpec& stack, const std::string& service) {
-  const auto first = stack.services.find(service);
-  if (first == stack.services.end()) return {};
-  if (first->second.is_global) return {service};
-
-  std::set<std::string> group{service};
-  std::set<std::string> ties = ties_of(stack, first->second);
-  for (bool grows = !ties.empty(); grows;) {
-    grows = false;
-    for (const auto& [name, spec] : stack.services) {
-      if (spec.is_global || spec.replicas == 0 || group.contains(name)) continue;
-      const std::set<std::string> more = ties_of(stack, spec);
-      const auto is_tied = [&ties](const std::string& tie) { return ties.contains(tie); };
-      if (std::none_of(more.begin(), more.end(), is_tied)) continue;
-      group.insert(name);
-      ties.insert(more.begin(), more.end());
-      grows = true;
-    }
-  }
-  return {group.begin(), group.end()};
-}
-
-std::vector<InstanceKey> beside(const StackSpec& stack, const InstanceKey& instance) {
-  const auto service = stack.services.find(instance.service);
-  const bool is_alone =
-      service == stack.services.end() || service->second.is_global || instance.slot != 1;
-  if (is_alone) return {instance};
-  std::vector<InstanceKey> all;
-  for (std::string& name : group_of(stack, instance.service)) {
-    all.push_back({instance.stack, std::move(name), 1});
-  }
-  return all;
 }
 
 }  // namespace container

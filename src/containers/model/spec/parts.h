@@ -16,6 +16,9 @@ namespace container {
 /// data of a service.
 bool is_of_the_machine(std::string_view path);
 
+/// Whether the mount's data is on the container's node, and keeps the service there.
+bool is_local(const Mount& mount);
+
 /// Clears the options that only control how a mount's missing source is created.
 void drop_first_start_options(Mount& mount);
 
@@ -78,17 +81,12 @@ std::string network_owner(const ServiceSpec& service);
 /// Docker's name of an instance's container.
 std::string container_name_of(const InstanceKey& instance, const ServiceSpec& service);
 
+/// The host name of an instance whose service sets none, the same for each of its containers.
+/// Empty: Docker chooses, or the container shares another host name.
+std::string default_host_name(const StackSpec& stack, const InstanceKey& instance);
+
 /// What ties it: Docker's names of volumes, and paths, which begin with a slash.
 std::set<std::string> local_data_of(const StackSpec& stack, const std::string& stack_name,
                                     const ServiceSpec& spec);
-
-/// The services whose first instances must run on one node with that of `service`, itself included,
-/// by name: they share a single-node network, so that they find each other as compose promises, or
-/// a volume (rules Q13, Q14). Alone if it is global.
-std::vector<std::string> group_of(const StackSpec& stack, const std::string& service);
-
-/// The instances that must run on one node with `instance`, itself included. Further ones of a
-/// service than its first go anywhere.
-std::vector<InstanceKey> beside(const StackSpec& stack, const InstanceKey& instance);
 
 }  // namespace container

@@ -122,12 +122,14 @@ constexpr void describe_service(Row row) {
   row(&S::is_job, {"deploy.mode", "job", kReplace, kOperations});
   row(&S::runs_once, {"", "", kReplace, kOperations});
   row(&S::awaits_client, {"", "", kReplace, feature::kComposeParity.level});
+  row(&S::second_writer_of, {"", "", kReplace, feature::kFailoverGroups.level});
   row(&S::replicas, {"", "instances", kKeep});
   row(&S::is_dns_round_robin,
       {"deploy.endpoint_mode", "dnsrr", kKeep, feature::kClusterNetwork.level});
   row(&S::constraints, {"deploy.placement", "constraint", kKeep});
   row(&S::spread_over, {"deploy.placement", "spread over", kKeep});
   row(&S::most_per_node, {"deploy.placement", "most on a node", kKeep});
+  row(&S::reads_remotely, {"deploy.placement", "", kKeep, feature::kFailoverGroups.level});
   row(&S::limits, {"deploy.resources", "limit"});
   row(&S::reservations, {"deploy.resources", "reservation", kKeep});
   row(&S::updates_at_once, {"deploy.update_config", "updated at once", kKeep});

@@ -8,6 +8,7 @@
 
 #include "base/core/shared.h"
 #include "containers/model/spec/engine_options.h"
+#include "containers/model/spec/stack_behavior.h"
 #include "containers/model/spec/update_policy.h"
 #include "containers/model/spec/upload.h"
 
@@ -46,6 +47,13 @@ enum class MountKind : std::uint8_t {
   directory,  // `upload` is a read-only directory or private file from the project.
 };
 
+/// What a deploy has found out about the source of a bind.
+enum class HostPath : std::uint8_t {
+  unknown,  // It pins a service that writes to it, unless is_of_the_machine().
+  system,   // Every host has its own, so it pins nothing and forms no group.
+  data,     // It pins its readers too.
+};
+
 struct Mount {
   MountKind kind = MountKind::volume;
   std::string source;
@@ -66,6 +74,7 @@ struct Mount {
   std::string subpath = {};
   std::string tmpfs_options = {};  // Comma-separated mount options, apart from `tmpfs_bytes`.
   std::string propagation = {};    // bind: slave, rslave, shared or rshared. Empty: private.
+  HostPath host_path = HostPath::unknown;
   static constexpr std::size_t kFieldsAtFirst = 8;
   bool operator==(const Mount&) const = default;
 
@@ -215,6 +224,11 @@ struct ServiceSpec {
   bool awaits_client = false;  // With `runs_once`: it starts only after a client has attached.
   /// A deploy raises it to replace containers whose image name now refers to another local image.
   std::uint32_t image_revision = 0;
+  /// Its constraints keep it from the group of a path that it reads, so it does not join that
+  /// group.
+  bool reads_remotely = false;
+  std::string second_writer_of =
+      {};  // With `runs_once`: the stack beside whose writers it may run.
   static constexpr std::size_t kFieldsAtFirst = 42;
   bool operator==(const ServiceSpec&) const = default;
 };
@@ -262,8 +276,15 @@ struct StackSpec {
   /// that was created at feature::kComposeParity, or has opted in.
   bool has_compose_defaults = false;
   bool is_swarm = false;  // Set only with `has_compose_defaults`: Swarm's defaults take precedence.
+  /// Set by the deploy of a stack with the failover defaults: one that was created at
+  /// feature::kFailoverGroups, or has opted in.
+  std::optional<StackBehavior> resolved = std::nullopt;
   static constexpr std::size_t kFieldsAtFirst = 5;
   bool operator==(const StackSpec&) const = default;
+
+  bool has_failover_defaults() const { return resolved.has_value(); }
+  /// Without `resolved`, the behavior that the two older modes have always had.
+  const StackBehavior& behavior() const;
 };
 
 }  // namespace container

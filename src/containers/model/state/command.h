@@ -47,6 +47,7 @@ struct FoundCluster {
   core::WallMs at_ms = 0;
   std::uint32_t format_level = 1;
   NetworkSettings network = {};
+  std::optional<FailoverSettings> failover = std::nullopt;  // None: the defaults.
   bool operator==(const FoundCluster&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 7;
 };
@@ -239,6 +240,7 @@ struct DeployStack {
   Words stopped_services = {};
   bool ignores_sources = false;  // StackRow::follows_sources is false.
   Words followed = {};  // Volumes of relative binds that are to follow their sources in `spec`.
+  std::map<InstanceKey, core::NodeId> homes = {};  // The nodes that have these users' host paths.
   bool operator==(const DeployStack&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };

@@ -46,6 +46,8 @@ inline constexpr EventType kEventTypes[] = {
      "an operator moves {instance} to node {node}"},
     {"instance-placed", "{instance} was placed on node {node}", InBackup::no,
      "{instance} runs on node {node}"},
+    {"instance-restarted", "{instance} exited with code {exit_code} and was restarted{}"},
+    {"instance-stopped", "{instance} was stopped with `docker stop`, and stays stopped"},
     {"instance-unhealthy", "{instance} fails its health check{}"},
     {"keys-rotated", "all nodes switched to the new CA and secret encryption key"},
     {"keys-rotating", "rotation of the CA and the secret encryption key started"},

@@ -47,5 +47,13 @@ inline constexpr auto kOwnStorage = since(10, "storage on the nodes' own disks")
 inline constexpr auto kVolumeBackups = since(10, "a volume backup or quota");
 /// NodeFacts::watchdog_ms.
 inline constexpr auto kWatchdogWait = since(11, "waiting for a node's watchdog");
+/// StackSpec::resolved and all that needs it, such as Claim::is_member and DeployStack::homes.
+inline constexpr auto kFailoverGroups = since(11, "the failover defaults");
+/// InstanceRow::stop_grace_ms, FailoverSettings::is_stop_grace_set and FoundCluster::failover.
+inline constexpr auto kOneGrace = since(11, "an explicit default grace period");
+/// NodeRow::started, NodeFacts::is_disk_full and reported_since, and the later fields of Seen.
+inline constexpr auto kFullReports = since(11, "reporting full disks and crashes");
+/// A rollback applies the earlier source of an unmodified relative bind.
+inline constexpr auto kBindRollback = since(11, "rolling back a relative bind");
 
 }  // namespace container::feature

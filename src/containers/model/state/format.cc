@@ -23,6 +23,7 @@ static_assert(count_described_fields() ==
               "each field of ServiceSpec and EngineOptions needs one row in spec/service_fields.h");
 
 std::uint32_t format_of_mount(const Mount& mount) {
+  if (mount.host_path != HostPath::unknown) return feature::kFailoverGroups.level;
   if (!mount.subpath.empty() || !mount.tmpfs_options.empty() || !mount.propagation.empty()) {
     return feature::kComposeParity.level;
   }
@@ -64,6 +65,7 @@ std::uint32_t format_of_deploy(const DeployStack& deploy) {
     if (network.is_cluster) need(feature::kClusterNetwork.level);
   }
   if (deploy.spec.has_compose_defaults) need(feature::kComposeParity.level);
+  if (deploy.spec.resolved || !deploy.homes.empty()) need(feature::kFailoverGroups.level);
   if (deploy.inputs) need(feature::kImagePins.level);
   if (!uploads_of(deploy.spec, deploy.inputs).empty()) need(feature::kUploadStore.level);
   if (deploy.is_new) need(feature::kDefaultDrive.level);
@@ -101,9 +103,14 @@ std::uint32_t format_of(const Command& command) {
   if (withdrawal != nullptr && withdrawal->runs_again) return feature::kComposeParity.level;
   if (withdrawal != nullptr && withdrawal->keeps_serving) return feature::kOperations.level;
   const auto* failover = std::get_if<SetFailoverSettings>(&command);
+  if (failover != nullptr && failover->settings.is_stop_grace_set) return feature::kOneGrace.level;
   if (failover != nullptr && failover->settings.drive_timeout_ms != 0) {
     return feature::kStorageFencing.level;
   }
+  const auto* report = std::get_if<ReportVolumes>(&command);
+  if (report != nullptr && report->image_volumes) return feature::kFailoverGroups.level;
+  const auto* start = std::get_if<SetStopped>(&command);
+  if (start != nullptr && !start->homes.empty()) return feature::kFailoverGroups.level;
   const auto* begin = std::get_if<BeginVolumeJob>(&command);
   if (begin != nullptr && begin->job.kind >= VolumeJob::Kind::backup) {
     return feature::kVolumeBackups.level;

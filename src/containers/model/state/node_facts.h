@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/core/ids.h"
 #include "containers/model/network/network_state.h"
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/instance_key.h"
@@ -73,6 +74,10 @@ struct NodeFacts {
   NodeNetwork network = {};
   /// How long its containers can outlive a dead guard before the machine resets. 0: no watchdog.
   std::uint64_t watchdog_ms = 0;
+  bool is_disk_full = false;  // The disk of its data directory, or of Docker's.
+  /// The command log has had the true state of its containers since this entry, which is the latest
+  /// NodeRow::started that the node has seen. 0: not yet, since its own start.
+  core::Index reported_since{};
   bool operator==(const NodeFacts&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 12;
 };

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -30,7 +31,12 @@ struct Seen {
   std::int64_t exit_code = 0;
   std::uint32_t restarts = 0;
   core::WallMs at_ms = 0;
+  std::uint32_t crashes = 0;  // How often the restart policy has followed an exit in this run.
+  std::int64_t crash_exit_code = 0;  // Of the latest of those exits.
+  bool was_out_of_memory = false;    // The kernel's OOM killer caused the latest exit.
+  bool is_stopped_by_user = false;   // With `stopped`: by `docker stop`, and it stays stopped.
   bool operator==(const Seen&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 6;
 };
 
 struct InstanceReport {

@@ -30,9 +30,18 @@ struct FailoverSettings {
   Handover handover = Handover::safe;
   /// How long writers keep running while their drive stalls on all nodes. 0: the default.
   std::uint64_t drive_timeout_ms = 0;
+  bool is_stop_grace_set = false;  // Tells an explicit `stop_grace_ms` of 30 s from the default.
   bool operator==(const FailoverSettings&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 5;
 };
+
+/// The value of `failover.stop_grace` that gives each stack its own default again.
+inline constexpr const char* kDefaultGraceText = "default";
+
+/// Whether `stop_grace_ms` was chosen by an operator, and so replaces the default of every stack.
+inline bool has_explicit_grace(const FailoverSettings& settings) {
+  return settings.is_stop_grace_set || settings.stop_grace_ms != FailoverSettings().stop_grace_ms;
+}
 
 /// Twice the longest stall of a Ceph with default settings that loses a host.
 inline constexpr std::uint64_t kDefaultDriveTimeoutMs = 300'000;

@@ -1,5 +1,7 @@
 #include "containers/model/state/state.h"
 
+#include <algorithm>
+
 namespace container {
 
 const ServiceSpec* find_spec(const State& state, const InstanceKey& instance) {
@@ -14,6 +16,12 @@ const NodeRow* find_node(const State& state, core::NodeId node) {
   if (const auto row = state.nodes.find(node); row != state.nodes.end()) return &row->second;
   const auto row = state.removed.find(node);
   return row == state.removed.end() ? nullptr : &row->second;
+}
+
+core::Index latest_start(const State& state) {
+  core::Index latest{};
+  for (const auto& [id, node] : state.nodes) latest = std::max(latest, node.started);
+  return latest;
 }
 
 }  // namespace container

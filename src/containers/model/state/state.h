@@ -66,6 +66,7 @@ struct NodeRow {
   /// The longest FailoverSettings::drive_timeout_ms that the node may still use.
   std::uint64_t drive_timeout_ms = 0;
   std::map<std::string, MountRow> mounts = {};  // By drive.
+  core::Index started{};  // The entry that began its newest incarnation; 0: below kFullReports.
   bool operator==(const NodeRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 13;
 
@@ -121,6 +122,9 @@ struct InstanceRow {
   /// Of an outdated run: the last version that its container matched. 0: no version matches.
   core::Index matched{};
   core::WallMs placed_ms = 0;  // Of its newest run; 0: below kOperations.
+  /// StackBehavior::stop_grace_ms when its run was placed, which the node gives to its guard. It is
+  /// 0 for a run from below kOneGrace, whose guard holds the cluster's setting.
+  std::uint64_t stop_grace_ms = 0;
   bool operator==(const InstanceRow&) const = default;
   static constexpr std::size_t kFieldsAtFirst = 9;
 };
@@ -236,6 +240,9 @@ const ServiceSpec* find_spec(const State& state, const InstanceKey& instance);
 
 /// Also one that was removed and may still run something. None: it can run nothing.
 const NodeRow* find_node(const State& state, core::NodeId node);
+
+/// The highest NodeRow::started.
+core::Index latest_start(const State& state);
 
 /// Whether the instance has done what it was there for, and is not to be run again (rule Q43).
 inline bool is_completed(const InstanceRow& row) {

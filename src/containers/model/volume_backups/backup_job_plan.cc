@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/volume_backups/backup_settings.h"
 #include "containers/model/volume_jobs/job_plan.h"
 #include "containers/model/volume_jobs/job_rules.h"
@@ -126,13 +127,10 @@ SnapshotWriters snapshot_writers(const State& state, const VolumeJob& job) {
   SnapshotWriters writers;
   for (const Writer& writer : state.writers) {
     const auto is_written = [&writer](const VolumeTransfer& one) {
-      return overlaps(writer.claim, {one.to.drive, one.to.path});
+      return !writer.claim.is_member && overlaps(writer.claim, {one.to.drive, one.to.path});
     };
     if (std::ranges::none_of(job.transfers, is_written)) continue;
-    const auto leaving = state.leaving.find(writer.run);
-    std::vector<Run>& runs =
-        writers[leaving != state.leaving.end() ? leaving->second.node
-                                               : state.instances.at(writer.run.instance).node];
+    std::vector<Run>& runs = writers[node_of(state, writer.run)];
     if (std::ranges::count(runs, writer.run) == 0) runs.push_back(writer.run);
   }
   return writers;

@@ -11,6 +11,7 @@
 #include "containers/model/drives/mounts.h"
 #include "containers/model/spec/short_list.h"
 #include "containers/model/storage/ceph_facts.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/model/volumes/volume_table.h"
 
 namespace container {
@@ -56,6 +57,19 @@ core::WallMs next_backup_attempt(const State& state, const VolumeKey& key, Backu
 std::string warned_volumes_text(Words names) {
   names.erase(std::unique(names.begin(), names.end()), names.end());
   return short_list(names, kMaxWarnedVolumes, "and ");
+}
+
+std::string find_unsaved_part(const State& state, const VolumeKey& key) {
+  for (const InstanceKey& user : state.volumes.rows.at(key).users) {
+    for (const auto& [inner, outer] : nested_volumes(state, user)) {
+      const VolumeKey& copy = copies_of(state.volumes, inner.name).front().first;
+      if (outer.name != key.name || has_backup_method(backup_rule_of(state, copy))) continue;
+      return fmt::format(
+          "the backup of volume {} lacks {}, which the image of {} keeps in volume {}", key.name,
+          inner.target, text_of(user), inner.name);
+    }
+  }
+  return "";
 }
 
 }  // namespace
@@ -132,6 +146,16 @@ std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_
   return next;
 }
 
+Words incomplete_backup_warnings(const State& state, const VolumeJob& job) {
+  Words warnings;
+  for (const VolumeTransfer& one : job.transfers) {
+    if (!state.volumes.rows.contains(one.volume)) continue;
+    const std::string part = find_unsaved_part(state, one.volume);
+    if (!part.empty()) warnings.push_back("warning: " + part);
+  }
+  return warnings;
+}
+
 const char* name_of(BackupHealth health) {
   switch (health) {
     case BackupHealth::off: return "off";
@@ -141,6 +165,7 @@ const char* name_of(BackupHealth health) {
     case BackupHealth::ok: return "ok";
     case BackupHealth::failed: return "failed";
     case BackupHealth::overdue: return "overdue";
+    case BackupHealth::incomplete: return "incomplete";
   }
   return "unknown";
 }
@@ -174,6 +199,9 @@ BackupStatus backup_status_of(const State& state, const VolumeKey& key, core::Wa
       status.health = BackupHealth::overdue;
     }
   }
+  if (status.health == BackupHealth::ok && !find_unsaved_part(state, key).empty()) {
+    status.health = BackupHealth::incomplete;
+  }
   if (!status.record.problem.empty()) status.health = BackupHealth::failed;
   return status;
 }
@@ -199,6 +227,8 @@ Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
        "first error: " + first_problem);
   warn(BackupHealth::overdue, "the backup of these volumes is overdue",
        "see `clouduler volume backup-status` and `clouduler volume jobs`");
+  warn(BackupHealth::incomplete, "the backup of these volumes lacks an image's VOLUME inside them",
+       "`clouduler stack ps` names the remedy");
   warn(BackupHealth::paused, "backups are paused for these volumes",
        "run `clouduler volume restore NAME`, or `clouduler volume backup-resume NAME` to back up "
        "the present data");

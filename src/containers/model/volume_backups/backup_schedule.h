@@ -42,7 +42,8 @@ enum class BackupHealth : std::uint8_t {
   pending,  // Its first backup has yet to run.
   ok,
   failed,
-  overdue,  // A whole interval has passed since a backup became due.
+  overdue,     // A whole interval has passed since a backup became due.
+  incomplete,  // An image keeps a part of its files in another volume, which is not backed up.
 };
 
 const char* name_of(BackupHealth health);
@@ -54,6 +55,9 @@ struct BackupStatus {
 };
 
 BackupStatus backup_status_of(const State& state, const VolumeKey& key, core::WallMs now_ms);
+
+/// Describes the files below the job's volumes that no backup has.
+Words incomplete_backup_warnings(const State& state, const VolumeJob& job);
 
 /// Names the volumes whose backups have failed, are overdue, are paused or lack a method.
 Words volume_backup_warnings(const State& state, core::WallMs now_ms);

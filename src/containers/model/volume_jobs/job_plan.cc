@@ -122,7 +122,9 @@ core::Result<void> check_user_can_follow(const State& state, const VolumeTransfe
   const VolumeRow& row = state.volumes.rows.at(one.volume);
   const std::string name = user.stack + "." + user.service;
   const bool has_replicas = service.is_global || service.replicas > 1 || user.slot > 1;
-  if (!row.target.empty() && !one.to.drive.empty() && has_replicas) {
+  const bool has_own_mounts = state.stacks.at(user.stack).spec.has_failover_defaults() &&
+                              !service.is_global && one.to_node.empty();
+  if (!row.target.empty() && !one.to.drive.empty() && has_replicas && !has_own_mounts) {
     return refuse_job("each instance of {} has its own volume at {}, so none can move to a drive",
                       name, row.target);
   }

@@ -27,7 +27,7 @@ std::map<VolumeKey, Storage> volumes_with_data(const State& state, const Run& ru
                                                const Words& targets) {
   std::map<VolumeKey, Storage> storages;
   for (const VolumeUse& use : volumes_of(state, run.instance)) {
-    if (use.is_of_instance() && std::ranges::count(targets, use.target) == 0) continue;
+    if (use.is_local_of_instance() && std::ranges::count(targets, use.target) == 0) continue;
     const auto* copy = find_run_copy(state, run, use);
     if (copy != nullptr && copy->second.phase != VolumePhase::expected) {
       storages[copy->first] = copy->second.storage;
@@ -43,7 +43,7 @@ bool has_lost_data(const VolumeRow& row, const StorageState& found) {
 Texts recorded_instance_volumes(const State& state, const Run& run) {
   Texts names;
   for (const VolumeUse& use : volumes_of(state, run.instance)) {
-    const auto* copy = use.is_of_instance() ? find_run_copy(state, run, use) : nullptr;
+    const auto* copy = use.is_local_of_instance() ? find_run_copy(state, run, use) : nullptr;
     if (copy == nullptr) continue;
     // Such a row's name is a guess, and the labels on the node have the real one.
     if (copy->second.is_inferred && copy->second.phase == VolumePhase::expected) continue;
@@ -59,7 +59,7 @@ VolumeRows volumes_to_confirm(const State& state, const Run& run, const Texts& i
   for (const VolumeUse& use : volumes_of(state, run.instance)) {
     const auto* copy = find_run_copy(state, run, use);
     if (copy == nullptr) continue;
-    if (use.is_of_instance()) {
+    if (use.is_local_of_instance()) {
       const auto mounted = unrecorded.find(use.target);
       if (mounted == unrecorded.end() && copy->second.phase == VolumePhase::present) {
         rows.insert(*copy).first->second.unused_by_image =

@@ -13,6 +13,8 @@ namespace container {
 struct Storage {
   std::string drive = {};  // Empty: a Docker volume.
   std::string path = {};   // The path on the drive, or the name of the Docker volume.
+  /// In a survey, an absolute `path` without a drive is a path of the node itself.
+  bool is_host_path() const { return drive.empty() && path.starts_with('/'); }
   auto operator<=>(const Storage&) const = default;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -25,7 +27,10 @@ struct ReportVolumes {
   VolumeRows found = {};
   std::optional<Run> run = std::nullopt;
   core::WallMs at_ms = 0;
+  /// In place of `found`: the VOLUME paths of the run's image, for update_drive_volumes().
+  std::optional<std::vector<std::string>> image_volumes = std::nullopt;
   bool operator==(const ReportVolumes&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 5;
 };
 
 /// Stops or starts a stack or one of its services. The instances keep their rows.
@@ -35,7 +40,9 @@ struct SetStopped {
   bool is_stopped = true;
   VolumeChanges volumes = {};  // Of a start.
   core::WallMs at_ms = 0;
+  std::map<InstanceKey, core::NodeId> homes = {};  // Of a start; see DeployStack::homes.
   bool operator==(const SetStopped&) const = default;
+  static constexpr std::size_t kFieldsAtFirst = 5;
 };
 
 /// Withdraws the users of the job's volumes, and keeps them from being placed. Outcome's value: the

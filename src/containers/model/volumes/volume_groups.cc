@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 
 namespace container {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/core/path.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
@@ -62,7 +63,7 @@ const Run* find_removed_neighbor(const State& state, const InstanceKey& instance
                                  core::NodeId node) {
   const ServiceSpec& service = *find_spec(state, instance);
   const bool has_rows = state.cluster.supports(feature::kVolumeRows);
-  if (!writes_host_path(service) && (has_rows || !is_tied(service))) return nullptr;
+  if (!has_host_data(service) && (has_rows || !is_tied(service))) return nullptr;
   for (auto at = state.leaving.lower_bound({{instance.stack, "", 0}, 0});
        at != state.leaving.end() && at->first.instance.stack == instance.stack; ++at) {
     if (at->second.node == node && find_spec(state, at->first.instance) == nullptr) {
@@ -88,9 +89,9 @@ std::vector<DataPin> driver_pins_of_global(const State& state, const InstanceKey
 
 }  // namespace
 
-bool writes_host_path(const ServiceSpec& service) {
+bool has_host_data(const ServiceSpec& service) {
   return std::ranges::any_of(service.mounts, [](const Mount& mount) {
-    return mount.kind == MountKind::bind && !mount.read_only && !is_of_the_machine(mount.source);
+    return mount.kind == MountKind::bind && is_local(mount);
   });
 }
 
@@ -99,6 +100,29 @@ std::vector<VolumeUse> volumes_of(const State& state, const InstanceKey& instanc
     return {};
   }
   return volumes_of(state.volumes, state.stacks.at(instance.stack).spec, instance);
+}
+
+std::vector<Mount> drive_mounts_of(const State& state, const InstanceKey& instance) {
+  const StackSpec& stack = state.stacks.at(instance.stack).spec;
+  std::vector<Mount> mounts;
+  for (const Mount& mount : stack.services.at(instance.service).mounts) {
+    if (mount.kind != MountKind::drive) continue;
+    Mount& copy = mounts.emplace_back();
+    copy.kind = mount.kind;
+    copy.source = mount.source;
+    copy.path = mount.path;
+    copy.subpath = mount.subpath;
+    copy.target = mount.target;
+    copy.read_only = mount.read_only;
+  }
+  add_drive_volumes(state.volumes, stack, instance, mounts);
+  return mounts;
+}
+
+ServiceSpec instance_spec(const State& state, const InstanceKey& instance) {
+  ServiceSpec service = *find_spec(state, instance);
+  add_drive_volumes(state.volumes, state.stacks.at(instance.stack).spec, instance, service.mounts);
+  return service;
 }
 
 VolumeKey copy_on(const State& state, const std::string& name, const Storage& storage,
@@ -138,7 +162,7 @@ std::vector<DataPin> data_pins(const State& state, const InstanceKey& instance) 
   if (service == nullptr) return pins;
   if (service->is_global) return driver_pins_of_global(state, instance, *service);
   const bool has_rows = state.cluster.supports(feature::kVolumeRows);
-  if (has_rows ? writes_host_path(*service) : is_tied(*service)) {
+  if (has_rows ? has_host_data(*service) : is_tied(*service)) {
     const auto home = state.homes.find(instance);
     if (home != state.homes.end()) pins.push_back({.volume = {}, .node = home->second});
   }
@@ -237,6 +261,20 @@ std::string find_volume_obstacle(const State& state, const Run& run) {
   const Run* removed = find_removed_neighbor(state, run.instance, node);
   return removed == nullptr ? ""
                             : fmt::format("waiting for {} to stop", text_of(removed->instance));
+}
+
+std::vector<NestedVolume> nested_volumes(const State& state, const InstanceKey& instance) {
+  std::vector<NestedVolume> nested;
+  const std::vector<VolumeUse> uses = volumes_of(state, instance);
+  for (const VolumeUse& inner : uses) {
+    if (inner.kind != VolumeKind::image || !inner.storage.drive.empty()) continue;
+    for (const VolumeUse& outer : uses) {
+      const bool contains = outer.kind != VolumeKind::image && outer.is_written &&
+                            core::is_within(inner.target, outer.target);
+      if (contains) nested.push_back({inner, outer});
+    }
+  }
+  return nested;
 }
 
 std::string other_copy_choice(const State& state, const VolumeKey& lost) {

@@ -12,11 +12,18 @@ namespace container {
 
 // Derives from the volume table where an instance may be placed, and when it may start.
 
-/// Whether the service writes to a directory of its node. Those have no rows.
-bool writes_host_path(const ServiceSpec& service);
+/// Whether a directory of its node pins the service. Those have no rows.
+bool has_host_data(const ServiceSpec& service);
 
 /// The volumes of an instance of a deployed service. Empty below kVolumeRows.
 std::vector<VolumeUse> volumes_of(const State& state, const InstanceKey& instance);
+
+/// The instance's mounts of drives, including its anonymous and image volumes there. They have only
+/// the storage, the target and the mode.
+std::vector<Mount> drive_mounts_of(const State& state, const InstanceKey& instance);
+
+/// The service with the mounts that the instance's container gets.
+ServiceSpec instance_spec(const State& state, const InstanceKey& instance);
 
 /// The copy of a volume that a container on `node` would mount.
 VolumeKey copy_on(const State& state, const std::string& name, const Storage& storage,
@@ -71,6 +78,15 @@ std::string find_hold(const State& state, const InstanceKey& instance);
 
 /// Why the container of a placed run must not be created yet; empty: its volumes are ready.
 std::string find_volume_obstacle(const State& state, const Run& run);
+
+/// A local image volume of the instance whose path lies inside another of its volumes, so that the
+/// outer one lacks those files.
+struct NestedVolume {
+  VolumeUse inner;
+  VolumeUse outer;
+};
+
+std::vector<NestedVolume> nested_volumes(const State& state, const InstanceKey& instance);
 
 /// Ends a message about a lost copy with the flag that selects another one; empty: there is none.
 std::string other_copy_choice(const State& state, const VolumeKey& lost);

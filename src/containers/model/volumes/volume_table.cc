@@ -12,6 +12,12 @@ namespace {
 
 constexpr const char* kRetiredInfix = ".retired-";
 
+/// The storage of an instance's own volume, which need not have a row yet.
+Storage instance_storage(const VolumeTable& table, const std::string& name) {
+  const auto shared = table.rows.find({name, ""});
+  return shared == table.rows.end() ? Storage{"", name} : shared->second.storage;
+}
+
 const Storage* current_storage(const VolumeTable& table, const std::string& name) {
   const auto copies = copies_of(table, name);
   return copies.empty() ? nullptr : &copies.front().second.storage;
@@ -52,7 +58,8 @@ void restore_instance_mount(const VolumeRow& row, const InstanceKey& first, Stac
   make_instance_mount(row, stack.services.at(first.service));
 }
 
-/// An anonymous or image volume that was moved to a drive becomes a mount of that drive.
+/// An anonymous or image volume that was moved to a drive becomes a mount of that drive, unless
+/// add_drive_volumes() gives it to its instance.
 void resolve_instance_volumes(const VolumeTable& table, const InstanceKey& first,
                               StackSpec& stack) {
   ServiceSpec& service = stack.services.at(first.service);
@@ -63,6 +70,8 @@ void resolve_instance_volumes(const VolumeTable& table, const InstanceKey& first
       restore_instance_mount(row, first, stack);
       continue;
     }
+    if (stack.has_failover_defaults() && copies_of(table, name).front().first.node.empty())
+      continue;
     if (!is_mounted_over(service, target)) service.mounts.emplace_back().target = target;
     for (Mount& mount : service.mounts) {
       if (mount.target != target || !is_anonymous_mount(mount)) continue;
@@ -156,15 +165,31 @@ std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& sta
                       has_driver(stack, mount)});
     } else if (is_anonymous_mount(mount)) {
       const std::string name = own.contains(mount.target) ? own.at(mount.target) : "";
-      uses.push_back({name, {"", name}, VolumeKind::anonymous, mount.target, !mount.read_only});
+      uses.push_back({name, instance_storage(table, name), VolumeKind::anonymous, mount.target,
+                      !mount.read_only});
     }
   }
   for (const auto& [target, name] : own) {
     const std::string& unused_by = copies_of(table, name).front().second.unused_by_image;
     if (is_mounted_over(service, target) || unused_by == image_of(service)) continue;
-    uses.push_back({name, {"", name}, VolumeKind::image, target, true});
+    uses.push_back({name, instance_storage(table, name), VolumeKind::image, target, true});
   }
   return uses;
+}
+
+void add_drive_volumes(const VolumeTable& table, const StackSpec& stack,
+                       const InstanceKey& instance, std::vector<Mount>& mounts) {
+  if (!stack.has_failover_defaults() || instance_volumes_of(table, instance).empty()) return;
+  for (const VolumeUse& use : volumes_of(table, stack, instance)) {
+    if (!use.is_of_instance() || use.storage.drive.empty()) continue;
+    auto mount = std::ranges::find(mounts, use.target, &Mount::target);
+    if (mount == mounts.end()) mount = mounts.emplace(mount);
+    mount->kind = MountKind::drive;
+    mount->source = use.storage.drive;
+    mount->path = use.storage.path;
+    mount->target = use.target;
+    mount->read_only = !use.is_written;
+  }
 }
 
 void resolve_volumes(const VolumeTable& table, const std::string& stack_name, StackSpec& stack) {

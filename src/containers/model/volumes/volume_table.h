@@ -55,12 +55,19 @@ struct VolumeUse {
   bool has_driver = false;  // The stack declares it with a driver.
 
   bool is_of_instance() const { return kind == VolumeKind::anonymous || kind == VolumeKind::image; }
+  /// It is a Docker volume of one instance.
+  bool is_local_of_instance() const { return is_of_instance() && storage.drive.empty(); }
 };
 
 /// The volumes of an instance of a service in `stack`. An image volume is included once it has a
 /// row, and a read-only drive path only if it has a row or a name.
 std::vector<VolumeUse> volumes_of(const VolumeTable& table, const StackSpec& stack,
                                   const InstanceKey& instance);
+
+/// Gives `mounts` a drive mount for each of the instance's anonymous and image volumes that is on a
+/// replicated drive, in place of a mount with the same target. Each replica has its own.
+void add_drive_volumes(const VolumeTable& table, const StackSpec& stack,
+                       const InstanceKey& instance, std::vector<Mount>& mounts);
 
 /// Changes a mount of `stack` to the storage, and declares a Docker volume if necessary.
 void point_mount_at(const Storage& storage, const std::string& stack_name, StackSpec& stack,

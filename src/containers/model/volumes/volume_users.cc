@@ -9,6 +9,7 @@
 #include "containers/model/spec/parts.h"
 #include "containers/model/volume_backups/backup_records.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
+#include "containers/model/volumes/drive_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
@@ -50,7 +51,7 @@ void claim_volumes_on_node(State& state, const InstanceKey& instance, const std:
 
 void leave_instance_volumes(State& state, const InstanceKey& instance, const std::string& node) {
   for (const VolumeUse& use : volumes_of(state, instance)) {
-    if (!use.is_of_instance() || state.volumes.rows.contains({use.name, node})) continue;
+    if (!use.is_local_of_instance() || state.volumes.rows.contains({use.name, node})) continue;
     state.volumes.aliases.erase(address_of(instance, use.target));
     for (auto& [key, row] : copies_of(state.volumes, use.name)) {
       // The instance on that node may still claim it.
@@ -109,6 +110,7 @@ void assign_on(State& state, const InstanceKey& instance, core::NodeId id,
   leave_instance_volumes(state, instance, node);
   for (VolumeUse& use : volumes_of(state, instance)) {
     if (use.name.empty()) {
+      if (has_drive_volumes(state, state.stacks.at(instance.stack).spec, service)) continue;
       use.name = use.storage.path = new_anonymous_name(state, instance, id, use.target);
       state.volumes.aliases[address_of(instance, use.target)] = use.name;
     }
@@ -187,7 +189,7 @@ void mark_driver_volumes(State& state, const std::string& stack) {
 void add_volume_writer(State& state, const Run& run) {
   const std::string& node = state.nodes.at(state.instances.at(run.instance).node).name;
   for (const VolumeUse& use : volumes_of(state, run.instance)) {
-    if (!use.is_written) continue;
+    if (!use.is_written || use.name.empty()) continue;
     VolumeRow& row = state.volumes.rows.at(copy_on(state, use.name, use.storage, node));
     if (std::ranges::count(row.writers, run) == 0) row.writers.push_back(run);
   }
@@ -239,6 +241,7 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
       }
     }
     stack.spec = std::move(resolved);
+    if (stack.spec.has_failover_defaults()) refresh_claims(state, name);
   }
   note_backup_change(state, at_ms);
 }

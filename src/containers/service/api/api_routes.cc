@@ -18,6 +18,7 @@
 #include "containers/service/api/releases/rebalancing.h"
 #include "containers/service/api/releases/stack_changes.h"
 #include "containers/service/api/releases/stack_stops.h"
+#include "containers/service/api/releases/stack_survival.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/images/images_module.h"
@@ -175,10 +176,13 @@ Section stack_section() {
     {kPost, "/v1/stacks/{name}/rollback", kOperator, kListenerLimit, with<roll_back_stack>,
      "Deploys an earlier version. `dry_run`, `pull_wait` and `pulling` are as for a deploy.",
      {.request = "{version?:uint, pull_wait?:str, new_volumes?:[str], adopt_volumes?:[str], "
-                 "allow_foreign_writers?:[str], dry_run?:bool}",
+                 "allow_foreign_writers?:[str], force?:bool, dry_run?:bool}",
       .response = "{name:str, version?:uint, pulling?:[Pull], restores:uint, warnings:[str], "
                   "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool, "
-                  "services?:[ServiceForecast], applied_index?:uint}"}},
+                  "services?:[ServiceForecast], applied_index?:uint, survival?:Survival}"}},
+    {kRead, "/v1/stacks/{name}/survival", kViewer, kNoBody, with<show_stack_survival>,
+     "Computes whether the stack survives the loss of any one node, as a deploy does.",
+     {.response = "Survival"}},
     {kPost, "/v1/stacks/{name}/stop", kOperator, kListenerLimit, with<stop_stack>,
      "Stops the stack's containers. `since` is an `applied_index` of the stack that shows it.",
      {.request = "{}", .response = "{name:str, since:uint, warnings:[str]}"}},
@@ -216,7 +220,8 @@ Section service_section() {
      "Starts a one-off run, and returns its instance and its temporary stack. A repeated "
      "request with the same `key` (up to 16 digits and lowercase letters) starts no second run.",
      {.request = "{command?:[str], entrypoint?:[str], environment?:{*:str}, user?:str, "
-                 "workdir?:str, key?:str, output?:'attach'|'log', stdin?:bool, tty?:bool}",
+                 "workdir?:str, key?:str, output?:'attach'|'log', stdin?:bool, tty?:bool, "
+                 "allow_second_writer?:bool}",
       .response = "{id:str, stack:str, awaits_client:bool}"}},
     {kRead, "/v1/discovery/traefik", kViewer, kNoBody, with<show_traefik_config>,
      "Returns the configuration for Traefik's HTTP provider. A fenced node returns 503.",

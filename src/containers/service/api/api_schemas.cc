@@ -19,13 +19,13 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"Node", "{name:str, id:uint, role:Role, reachable:bool, "
     "availability:'active'|'paused'|'drained', fenced:bool, leader:bool, last_probe:str|null, "
     "problem:str|null, address:str, labels:{*:str}, drives:{*:{replicated:bool}}, "
-    "instance_count:uint, network:{state:str, problem:str|null}, quorum?:bool, "
+    "disk_full:bool, instance_count:uint, network:{state:str, problem:str|null}, quorum?:bool, "
     "quorum_age?:str|null, guard_stops_in?:str|null, epoch?:uint, hostname?:str, build?:str, "
     "api?:str|null, cpus?:num, memory_bytes?:uint, docker?:bool, guard?:bool, "
     "keeps_newest_settings?:bool, instances?:[Instance]}"},
   {"Stack", "{name:str, version:uint, deployed_at:str|null, service_count:uint, "
     "instance_count:uint, up:uint, cluster_network:bool, one_off:bool, stopped:bool, "
-    "compose_defaults:bool, requested_version?:uint, "
+    "compose_defaults:bool, failover_defaults:bool, requested_version?:uint, "
     "services?:[StackService], instances?:[Instance], leaving?:[LeavingRun], "
     "volumes?:[InstanceVolume], updates?:[Update], applied_index?:uint, warnings?:[str], "
     "compose?:str, variables?:[str], files?:[str]|null, binds?:[Bind]}"},
@@ -41,7 +41,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "executable?:bool}}, keep_inputs?:bool, merged_by_default?:bool, pull_wait?:str, "
     "cluster_network?:bool, ingress_ports?:[str], image_ids?:{*:str}, replicas?:{*:uint}, "
     "stopped_services?:[str], follows_sources?:bool, compose_defaults?:bool, "
-    "images?:{*:str}, pull?:bool, "
+    "failover_defaults?:bool, force?:bool, images?:{*:str}, pull?:bool, "
     "dry_run?:bool, resolve_images?:bool, unbuilt?:[str], new_volumes?:[str], "
     "adopt_volumes?:[str], allow_foreign_writers?:[str], stopped?:bool, "
     "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}, "
@@ -55,7 +55,11 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"DeployResult", "{name:str, warnings:[str], version?:uint, pulling?:[Pull], change?:Change, "
     "unresolved?:[str], image_ids?:{*:str}, "
     "services?:[ServiceForecast], refusal?:str, diagnostics?:[Diagnostic], "
-    "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool, applied_index?:uint}"},
+    "volumes?:[VolumeOutcome], volumes_changed?:bool, stopped?:bool, applied_index?:uint, "
+    "survival?:Survival}"},
+  {"Survival", "{survives:bool|null, text:str, losses:[{node:str|null, "
+    "cause:'quorum'|'storage'|'data'|'image'|'placement', services:[str], reason:str, "
+    "remedy:str}]}"},
   {"Diagnostic", "{severity:str, file:str, line:uint, column:uint, path:str, text:str, "
     "formatted:str}"},
   {"Pull", "{image:str, node:str}"},
@@ -70,6 +74,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "desired:'running'|'completed'|'stopped', state:str, ports:[str], outdated:bool, "
     "container:str|null, "
     "why:str|null, restarts:uint, exit_code:int|null, seen_at:str|null, stable:bool, "
+    "total_restarts:uint, last_exit_code:int|null, oom_killed:bool, stopped_by_user:bool, "
     "start_failures:uint, unschedulable:bool, addresses:{*:str}, image:str|null, "
     "placed_at:str|null, exited_server:bool, moves_with?:[str]}"},
   {"LeavingRun", "{id:str, node:str, epoch:uint, writes:bool, serving:bool, safe_in:str|null, "
@@ -105,7 +110,8 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "driver?:bool, "
     "retired?:bool}"},
   {"SavedPolicy", "{method?:str, command?:[str], service?:str, quota_bytes?:uint}"},
-  {"VolumeBackup", "{state:'off'|'unset'|'paused'|'pending'|'ok'|'failed'|'overdue', "
+  {"VolumeBackup", "{state:'off'|'unset'|'paused'|'pending'|'ok'|'failed'|'overdue'|"
+    "'incomplete', "
     "method:'unset'|'snapshot'|'stop'|'command'|'none', command:[str], last_at:str|null, "
     "snapshot:str|null, bytes:uint|null, next_at:str|null, error:str|null}"},
   {"VolumeBackupSettings", "{repository:str, repository_id:str, restored_from:str, interval:str, "

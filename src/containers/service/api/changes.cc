@@ -44,14 +44,22 @@ tl::unexpected<core::Error> no_role(const std::string& text) {
 }
 
 /// What is asked for, on top of what is in force.
-core::Result<container::FailoverSettings> changed_by(container::FailoverSettings settings,
+core::Result<container::FailoverSettings> changed_by(const container::State& state,
                                                      const ApiJson& asked) {
+  container::FailoverSettings settings = state.settings;
   TRY_VOID(check_names(asked, {"node_timeout", "fence_timeout", "probe_interval", "stop_grace",
                                "handover", "drive_timeout"}));
   TRY_VOID(take_duration(asked, "node_timeout", settings.node_timeout_ms));
   TRY_VOID(take_duration(asked, "fence_timeout", settings.fence_timeout_ms));
   TRY_VOID(take_duration(asked, "probe_interval", settings.probe_interval_ms));
-  TRY_VOID(take_duration(asked, "stop_grace", settings.stop_grace_ms));
+  if (const auto grace = asked.find("stop_grace"); grace != asked.end() && !grace->is_null()) {
+    const std::uint64_t default_ms = container::FailoverSettings().stop_grace_ms;
+    const bool is_reset = *grace == container::kDefaultGraceText;
+    settings.stop_grace_ms = default_ms;
+    if (!is_reset) TRY_VOID(take_duration(asked, "stop_grace", settings.stop_grace_ms));
+    settings.is_stop_grace_set = !is_reset && settings.stop_grace_ms == default_ms &&
+                                 state.cluster.supports(container::feature::kOneGrace);
+  }
   std::uint64_t drive_ms = container::drive_timeout_or_default(settings.drive_timeout_ms);
   TRY_VOID(take_duration(asked, "drive_timeout", drive_ms));
   if (drive_ms == 0) return fail(Errc::invalid, "failover.drive_timeout must be greater than 0s");
@@ -125,7 +133,7 @@ ApiTask move_instance(ApiCall& call) {
 ApiTask set_failover_settings(ApiCall& call) {
   for (int tries = 1;; ++tries) {
     const container::StatePtr view = call.service.view();
-    CO_TRY(const auto settings, changed_by(view->settings, call.body));
+    CO_TRY(const auto settings, changed_by(*view, call.body));
     const container::SetFailoverSettings command{
         .settings = settings, .at_ms = call.timers.wall_now(), .seen = view->settings_version};
     CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));

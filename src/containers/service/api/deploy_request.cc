@@ -191,13 +191,23 @@ std::string report_message(const container::compose::Message& message, ApiJson* 
   return formatted;
 }
 
+bool is_about_networks(AppliesTo applies_to) {
+  return applies_to == AppliesTo::cluster_network || applies_to == AppliesTo::host_ports ||
+         applies_to == AppliesTo::single_node_networks;
+}
+
 /// The parser's warning as it applies to the chosen networks and ports; none: it does not apply.
 std::optional<container::compose::Message> applicable_warning(container::compose::Message message,
                                                               const container::StackSpec& spec,
                                                               std::size_t nodes) {
   if (message.applies_to == AppliesTo::any_network) return message;
-  if (message.applies_to == AppliesTo::several_nodes) {
-    return nodes > 1 ? std::optional(std::move(message)) : std::nullopt;
+  if (!is_about_networks(message.applies_to)) {
+    const bool is_placed =
+        message.applies_to == AppliesTo::unplaced_paths && spec.has_failover_defaults();
+    const bool applies = message.applies_to == AppliesTo::local_volumes
+                             ? spec.behavior().instance_folder.empty()
+                             : nodes > 1 && !is_placed;
+    return applies ? std::optional(std::move(message)) : std::nullopt;
   }
   if (message.applies_to != AppliesTo::host_ports) {
     const bool is_for_cluster = message.applies_to == AppliesTo::cluster_network;
@@ -248,8 +258,7 @@ core::Result<std::vector<std::string>> settle_stack_networks(
     auto warning = applicable_warning(message, parsed.spec, state.nodes.size());
     if (!warning) continue;
     warnings.push_back(report_message(*warning, diagnostics));
-    needs_hint = needs_hint || (message.applies_to != AppliesTo::any_network &&
-                                message.applies_to != AppliesTo::several_nodes);
+    needs_hint = needs_hint || is_about_networks(message.applies_to);
   }
   warnings.insert(warnings.end(), choice.warnings.begin(), choice.warnings.end());
   if (const auto row = state.stacks.find(stack); row != state.stacks.end()) {
@@ -335,13 +344,18 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
   TRY_VOID(choose_compose_defaults(state, stack, asked, parsed, inputs.warnings));
+  const std::string folder = inputs.settings.volumes.value_or("");
+  TRY_VOID(choose_failover_defaults(state, stack, asked, folder, parsed, inputs.warnings));
+  if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
   if (parsed.spec.has_compose_defaults && !parsed.spec.is_swarm) {
     apply_compose_defaults(read_file, parsed);
   }
   const container::Words fitted = settle_docker_options(state, stack, secrets, parsed);
   inputs.warnings.insert(inputs.warnings.end(), fitted.begin(), fitted.end());
-  DeployRequest request;
-  request.volume_folder = inputs.settings.volumes.value_or("");
+  DeployRequest request{.command = {},
+                        .warnings = {},
+                        .volume_folder = folder,
+                        .default_paths = parsed.deferred.default_paths};
   container::StackInputs scaled;
   if (inputs.kept) {
     const ApiJson kept{{"replicas", kept_replicas(*before, *inputs.kept, parsed.spec)}};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,10 +24,11 @@ namespace drivers {
 // are in host mode). The headers in deploy/ describe the other optional fields.
 
 struct DeployRequest {
-  container::DeployStack command;       // Its time is missing.
-  std::vector<std::string> warnings;    // What the compose file asks for and does not get.
-  std::string volume_folder = {};       // See VolumeRequest::folder.
-  ApiJson volumes = ApiJson::object();  // The response's fields about volumes.
+  container::DeployStack command;     // Its time is missing.
+  std::vector<std::string> warnings;  // What the compose file asks for and does not get.
+  std::string volume_folder = {};     // See VolumeRequest::folder.
+  std::set<container::Storage> default_paths = {};  // See VolumeRequest.
+  ApiJson volumes = ApiJson::object();              // The response's fields about volumes.
 };
 
 /// Reads the body of a deployment and the compose file in it, and seals its secrets: their texts go

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include "containers/model/network/node_health.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/names.h"
@@ -19,6 +21,7 @@ std::string why_idle(const container::NodeRow& node) {
   if (!node.is_reachable) return "the node is unreachable";
   if (node.epoch == core::Epoch{}) return "the node's daemon has never started";
   if (!node.facts.has_engine) return "Docker on the node is not responding";
+  if (node.facts.is_disk_full) return "the node's disk is full";
   return fmt::format("the node is {}", name_of(node.availability));
 }
 
@@ -40,17 +43,17 @@ core::Result<void> check_move(const container::State& state, const container::In
     return fail(Errc::conflict,
                 fmt::format("{} has completed and does not run again", text_of(instance)));
   }
-  if (!takes_work(node)) {
+  if (!takes_work(node) || node.facts.is_disk_full) {
     return fail(Errc::conflict,
                 fmt::format("cannot move an instance to node {}: {}", node.name, why_idle(node)));
   }
   const container::NetworkHealth health(state);
   for (const container::InstanceKey& key : beside(stack, instance)) {
     const container::ServiceSpec& service = stack.services.at(key.service);
-    if (const std::string* drive = find_missing_drive(node, service)) {
+    if (const std::string drive = find_missing_drive(state, key, node); !drive.empty()) {
       return fail(Errc::conflict,
                   fmt::format("{} needs the drive '{}', which node {} does not have", text_of(key),
-                              *drive, node.name));
+                              drive, node.name));
     }
     if (is_on_cluster_network(stack, service) && !health.problem(to).empty()) {
       return fail(Errc::conflict,
@@ -59,6 +62,12 @@ core::Result<void> check_move(const container::State& state, const container::In
     }
     if (const std::string hold = find_hold(state, key); !hold.empty()) {
       return fail(Errc::conflict, fmt::format("cannot move {}: {}", text_of(key), hold));
+    }
+    if (const auto run = find_one_off_member(state, key)) {
+      return fail(Errc::conflict,
+                  fmt::format("cannot move {}: a one-off run uses its volumes; wait until the run "
+                              "ends, or stop it with `clouduler stack rm {}`",
+                              text_of(key), run->stack));
     }
     if (const auto volume = find_driver_pin(state, key, to)) {
       return fail(Errc::conflict,

@@ -44,7 +44,19 @@ ApiJson stack_body(const StackBackup& stack) {
     body["stopped_services"] = stack.state.stopped_services;
   body["follows_sources"] = stack.state.follows_sources;
   body["compose_defaults"] = stack.state.has_compose_defaults;
+  body["failover_defaults"] = stack.state.has_failover_defaults;
+  body["force"] = true;  // The nodes may not have joined yet.
   return body;
+}
+
+container::Texts failover_body(container::Texts settings) {
+  const bool is_explicit = settings.erase(container::kExplicitGraceKey) > 0;
+  const std::string default_grace =
+      core::duration_text(container::FailoverSettings().stop_grace_ms);
+  if (!is_explicit && settings.contains("stop_grace") && settings["stop_grace"] == default_grace) {
+    settings["stop_grace"] = container::kDefaultGraceText;
+  }
+  return settings;
 }
 
 std::string sent_images_note(const std::string& name, const StackBackup& stack) {
@@ -229,8 +241,9 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
   // First, so that a cluster whose format level has no network refuses before anything changes.
   if (stacks.empty() && backup.network) steps.push_back(network_settings_step(*backup.network));
   if (stacks.empty()) {
-    steps.push_back(
-        {.what = "settings", .target = "/v1/settings/failover", .body = backup.failover});
+    steps.push_back({.what = "settings",
+                     .target = "/v1/settings/failover",
+                     .body = failover_body(backup.failover)});
   }
   if (stacks.empty() && !backup.default_drive.empty()) {
     steps.push_back({.what = "settings of volumes",

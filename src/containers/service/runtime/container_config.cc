@@ -123,7 +123,7 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   Config config;
   config.name = container_name_of(instance, service);
   config.labels = service.labels;
-  if (stack.has_compose_defaults && !stack.is_swarm && !service.runs_once) {
+  if (stack.behavior().has_compose_labels && !service.runs_once) {
     for (const auto& [name, value] : container::compose_labels(instance))
       config.labels[name] = value;
   }
@@ -133,7 +133,9 @@ Config container_config(const StackSpec& stack, const ServiceSpec& service,
   config.entrypoint = service.entrypoint;
   config.environment = service.environment;
   config.user = service.user;
-  config.hostname = service.hostname;
+  config.hostname =
+      service.hostname.empty() ? default_host_name(stack, instance) : service.hostname;
+  config.rotates_logs = stack.behavior().rotates_logs;
   config.working_dir = service.working_dir;
   config.stop_signal = service.stop_signal;
   if (service.stop_grace_ms) config.stop_timeout = milliseconds(*service.stop_grace_ms);

@@ -46,15 +46,17 @@ ports::Task<core::Result<void>> Endings::look(std::vector<ContainerSeen> seen) {
   for (const auto& [id, by] : endings) {
     Row& row = rows_.try_emplace(id, Row{.by = by, .seen = now}).first->second;
     row.by = by;
-    const bool may_follow = by == EndedBy::itself && killed.contains(id);
+    // The end of a stop request, or of the engine, can follow the container's.
+    const bool may_follow = by == EndedBy::engine || by == EndedBy::stop_request ||
+                            (by == EndedBy::itself && killed.contains(id));
     row.is_certain = !may_follow || now - row.seen >= kEngineDies;
   }
   co_return core::Result<void>();
 }
 
-bool Endings::is_by_engine(const std::string& id) const {
+EndedBy Endings::cause(const std::string& id) const {
   const auto row = rows_.find(id);
-  return row != rows_.end() && row->second.by == EndedBy::engine;
+  return row == rows_.end() ? EndedBy::unknown : row->second.by;
 }
 
 bool Endings::is_certain(const std::string& id) const {

@@ -23,7 +23,7 @@ class Endings {
   void forget(const std::string& id) { rows_.erase(id); }
 
   /// Of a container that has exited.
-  bool is_by_engine(const std::string& id) const;
+  ports::EndedBy cause(const std::string& id) const;
   bool is_certain(const std::string& id) const;
 
   /// When there is more to ask; none: nothing is uncertain.

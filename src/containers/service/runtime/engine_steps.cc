@@ -12,6 +12,8 @@
 #include "containers/model/secret/environment.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/files.h"
+#include "containers/model/volumes/drive_volumes.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/service/runtime/stack_networks.h"
 
 namespace drivers {
@@ -21,6 +23,9 @@ using container::MountKind;
 using core::Errc;
 using core::Result;
 using ports::Task;
+
+/// After the name of a start: the owner of a file in memory that records this node's stop request.
+constexpr const char* kStopMark = ".stopping";
 
 Task<Result<void>> EngineSteps::carry_out(container::Step step) {
   return std::visit([this](auto& one) { return act(std::move(one)); }, step);
@@ -110,7 +115,11 @@ Task<Result<ContainerPlace>> EngineSteps::provide_storage(container::StatePtr vi
   const container::ServiceSpec& service = *find_spec(*view, run.instance);
   const std::string& stack = run.instance.stack;
   CO_TRY_VOID(co_await find_volumes(view->stacks.at(stack).spec, service, stack));
-  const container::Words targets = instance_volume_targets(service, image_volumes);
+  if (needs_drive_volumes(*view, run.instance, image_volumes)) {
+    co_return core::fail(Errc::conflict, "the instance's volumes have changed");
+  }
+  const container::Words targets =
+      instance_volume_targets(instance_spec(*view, run.instance), image_volumes);
   CO_TRY_VOID(co_await rows_.check(view, run, targets));
   CO_TRY(place.sources, co_await sources_.prepare(view, run, image_volumes));
   container::Texts recorded = recorded_instance_volumes(*view, run);
@@ -120,8 +129,21 @@ Task<Result<ContainerPlace>> EngineSteps::provide_storage(container::StatePtr vi
   co_return place;
 }
 
+/// Does nothing if the step is outdated, which act() reports.
+Task<Result<void>> EngineSteps::report_image_volumes(container::Run run) {
+  const container::StatePtr view = view_();
+  const container::ServiceSpec* service = find_spec(*view, run.instance);
+  if (service == nullptr || !view->stacks.at(run.instance.stack).spec.has_failover_defaults()) {
+    co_return Result<void>();
+  }
+  CO_TRY(const ports::ImageFacts image, co_await ports_.engine.inspect_image(image_of(*service)));
+  if (!needs_drive_volumes(*view, run.instance, image.volumes)) co_return Result<void>();
+  co_return co_await rows_.report_image_volumes(run, image.volumes);
+}
+
 Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   co_await removals_.await_pending();
+  CO_TRY_VOID(co_await report_image_volumes(step.run));
   const container::StatePtr view = view_();
   const container::InstanceKey& instance = step.run.instance;
   const container::ServiceSpec* service = find_spec(*view, instance);
@@ -147,7 +169,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   place.labels.start = container::start_name(step.run, ports_.random.next());
   place.labels.restarts = step.restarts;
   place.labels.network_owner = step.network_owner;
-  place.labels.has_compose_grace = stack.has_compose_defaults && !service->stop_grace_ms;
+  place.labels.has_compose_grace = stack.behavior().stop_grace_ms != 0 && !service->stop_grace_ms;
   CO_TRY(place.labels.networks,
          co_await ensure_networks(ports_.engine, removals_, view, instance, log_));
   CO_TRY_VOID(co_await network_.attach(step.run, row->second.addresses));
@@ -176,7 +198,8 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
     co_await forget(start);
     co_return tl::unexpected(prepared.error());
   }
-  ports::ContainerConfig config = container_config(stack, *service, *prepared);
+  ports::ContainerConfig config =
+      container_config(stack, instance_spec(*view, instance), *prepared);
   config.environment = std::move(environment);
   fill_placeholders(*view, step.run, config);
   const auto id = co_await create(std::move(config));
@@ -273,6 +296,14 @@ Task<Result<void>> EngineSteps::act(container::StartContainer step) {
 /// Rule Q09: the engine's stop, then the guard's kill, then it is not confirmed.
 Task<Result<void>> EngineSteps::act(container::StopContainer step) {
   stopped_.insert(step.start);
+  // The next process must not take this stop for a user's, if this one dies meanwhile.
+  const container::StatePtr view = view_();
+  const auto stack = view->stacks.find(step.run.instance.stack);
+  if (stack != view->stacks.end() && stack->second.spec.behavior().keeps_manual_stops &&
+      !view->leaving.contains(step.run)) {
+    std::vector<ports::MemoryFile> mark(1);
+    (void)co_await ports_.memory.put(step.start + kStopMark, std::move(mark));
+  }
   const auto stopped = co_await ports_.engine.stop(step.id, std::string(), step.grace);
   if (!stopped) {
     const auto killed = co_await kill(step.start);
@@ -315,6 +346,7 @@ Task<Result<void>> EngineSteps::act(container::RemoveContainer step) {
 Task<void> EngineSteps::forget(std::string start) {
   if (ports_.guard != nullptr) (void)co_await ports_.guard->release(start);
   (void)co_await ports_.memory.remove(start);
+  if (stopped_.contains(start)) (void)co_await ports_.memory.remove(start + kStopMark);
   for (std::set<std::string>* names : {&made_, &stopped_, &killed_, &stuck_, &failed_reruns_}) {
     names->erase(start);
   }
@@ -422,8 +454,11 @@ Task<void> EngineSteps::sweep_files(std::vector<Found> found) {
   if (!owners) co_return;
   has_swept_files_ = true;
   for (const std::string& owner : *owners) {
-    const auto is_its = [&owner](const Found& one) { return one.start == owner; };
+    const auto is_its = [&owner](const Found& one) {
+      return one.start == owner || one.start + kStopMark == owner;
+    };
     const bool is_used = made_.contains(owner) || std::any_of(found.begin(), found.end(), is_its);
+    if (is_used && owner.ends_with(kStopMark)) stopped_.insert(owner.substr(0, owner.rfind('.')));
     if (!is_used) (void)co_await ports_.memory.remove(owner);
   }
 }
@@ -442,6 +477,16 @@ Found::Health EngineSteps::failing_health(const Found& found) const {
     case container::RunState::unhealthy: return Found::Health::unhealthy;
     default: return Found::Health::starting;
   }
+}
+
+void EngineSteps::describe_end(Found& found) const {
+  const ports::EndedBy by = endings_.cause(found.id);
+  found.is_unguarded = has_asked_guard_ && !guarded_.contains(found.start);
+  const bool is_ours = stopped_.contains(found.start) || found.is_dead || found.is_unguarded;
+  found.is_stopped_by_user = !is_ours && by == ports::EndedBy::stop_request;
+  found.was_stopped = is_ours || by == ports::EndedBy::engine || found.is_stopped_by_user;
+  found.was_out_of_memory = by == ports::EndedBy::out_of_memory;
+  found.is_uncertain = !is_ours && !endings_.is_certain(found.id);
 }
 
 Found EngineSteps::found(const ports::ContainerSeen& seen) const {
@@ -478,10 +523,7 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
     case State::exited:
     case State::dead:
       found.state = Found::State::ended;
-      found.was_stopped = stopped_.contains(found.start) || found.is_dead ||
-                          (has_asked_guard_ && !guarded_.contains(found.start)) ||
-                          endings_.is_by_engine(seen.id);
-      found.is_uncertain = !endings_.is_certain(seen.id);
+      describe_end(found);
       break;
   }
   // The engine may still carry out that request, so the container is removed like an unstarted one.

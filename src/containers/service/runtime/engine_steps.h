@@ -103,6 +103,7 @@ class EngineSteps {
   ports::Task<core::Result<void>> act(container::StartContainer step);
   ports::Task<core::Result<void>> act(container::StopContainer step);
   ports::Task<core::Result<void>> act(container::RemoveContainer step);
+  ports::Task<core::Result<void>> report_image_volumes(container::Run run);
   ports::Task<core::Result<void>> find_volumes(container::StackSpec stack,
                                                container::ServiceSpec service,
                                                std::string stack_name);
@@ -119,6 +120,9 @@ class EngineSteps {
   ports::Task<core::Result<std::string>> watch(std::string start, container::Run run);
   /// Of a start that has no container: nothing is left of it, here or with the guard.
   ports::Task<void> forget(std::string start);
+
+  /// Fills in who ended a container that has exited.
+  void describe_end(container::Found& found) const;
 
   struct Guarded;
   /// The health of a container whose check fails. A freeze makes it fail, and changes nothing.

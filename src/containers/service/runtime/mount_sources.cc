@@ -11,6 +11,7 @@
 #include "containers/model/secret/volume_options.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/first_start.h"
+#include "containers/model/volumes/volume_placement.h"
 #include "containers/service/runtime/named_volumes.h"
 
 namespace drivers {
@@ -43,7 +44,7 @@ Task<Result<std::vector<std::string>>> MountSources::prepare(container::StatePtr
                                                              container::Run run,
                                                              container::Words image_volumes) {
   CO_TRY(container::ServiceSpec service,
-         co_await inline_mounts(*find_spec(*view, run.instance), read_upload));
+         co_await inline_mounts(instance_spec(*view, run.instance), read_upload));
   for (Mount& mount : service.mounts) {
     if (mount.kind != MountKind::drive) continue;
     mount.path = drive_path_of(mount);

@@ -73,6 +73,8 @@ class Reconciler {
   /// Since the last turn ended.
   core::Time pass_age() const { return ports_.timers.now() - last_turn_; }
   bool has_engine() const;
+  /// Whether the view shows no container of this node as running that does not run.
+  bool has_current_reports() const;
   bool has_guard() const;
   /// Something did not stop when it was killed.
   bool has_stuck_run() const { return steps_.has_stuck_run(); }

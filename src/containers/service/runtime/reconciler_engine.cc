@@ -101,6 +101,10 @@ void Reconciler::take(const std::vector<ports::ContainerSeen>& seen, std::uint64
   wake();
 }
 
+bool Reconciler::has_current_reports() const {
+  return has_engine() && lists_done_ > 0 && are_reports_current(*view_(), self_, found_);
+}
+
 bool Reconciler::has_engine() const {
   const bool hangs = list_begun_ && ports_.timers.now() - *list_begun_ > kEngineHangs;
   return engine_answers_ && !hangs;

@@ -128,7 +128,9 @@ Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> stor
   for (Storage& storage : storages) {
     // The node's facts lack a drive whose mount has other storage.
     const bool is_usable = self != nullptr && self->facts.drives.contains(storage.drive);
-    if (storage.drive.empty() || is_usable) by_drive[storage.drive].push_back(std::move(storage));
+    // A host path can be on a mount that hangs, which must not hide the other storages.
+    const std::string part = storage.is_host_path() ? storage.path : storage.drive;
+    if (storage.drive.empty() || is_usable) by_drive[part].push_back(std::move(storage));
   }
   StorageStates states;
   for (const auto& entry : by_drive) {
@@ -222,6 +224,10 @@ Task<Result<void>> LocalVolumes::confirm(container::StatePtr view, container::Ru
     co_return Result<void>();
   }
   co_return core::fail(core::Errc::conflict, "the instance's volumes have changed");
+}
+
+Task<Result<void>> LocalVolumes::report_image_volumes(container::Run run, container::Words paths) {
+  return report({.life = {}, .run = std::move(run), .image_volumes = std::move(paths)});
 }
 
 Task<Result<void>> LocalVolumes::report(container::ReportVolumes command) {

@@ -41,6 +41,9 @@ class LocalVolumes {
   ports::Task<core::Result<void>> confirm(container::StatePtr view, container::Run run,
                                           container::Texts instance_volumes);
 
+  /// Proposes the VOLUME paths of the run's image, which needs_drive_volumes().
+  ports::Task<core::Result<void>> report_image_volumes(container::Run run, container::Words paths);
+
   /// Once the cluster has volume rows, reports the volumes that no row shows as present, and ends.
   ports::Task<void> discover();
 

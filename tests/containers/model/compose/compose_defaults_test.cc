@@ -83,10 +83,12 @@ TEST(ComposeExceptionsTest, OnlyReplicasThatComposeCouldRunAndOthersCanResolveWa
 
 TEST(ComposeExceptionsTest, AServiceThatUsesItsHostWarnsUnlessItsNodeIsChosen) {
   constexpr auto kKind = AppliesTo::several_nodes;
+  const std::string path = "volumes: ['/srv:/srv:ro']";
+  EXPECT_THAT(warnings_for(AppliesTo::unplaced_paths, path), ElementsAre(HasSubstr("any node")));
+  EXPECT_EQ(warnings_for(AppliesTo::unplaced_paths, path + ", deploy: {mode: global}"), Words());
   for (const std::string keys :
-       {"volumes: ['/var/run/docker.sock:/s']", "volumes: ['/srv:/srv:ro']", "network_mode: host",
-        "ports: ['127.0.0.1:80:80']", "ports: ['80']", "devices: [/dev/fuse]",
-        "extra_hosts: ['h:host-gateway']"}) {
+       {"volumes: ['/var/run/docker.sock:/s']", "network_mode: host", "ports: ['127.0.0.1:80:80']",
+        "ports: ['80']", "devices: [/dev/fuse]", "extra_hosts: ['h:host-gateway']"}) {
     EXPECT_THAT(warnings_for(kKind, keys), ElementsAre(HasSubstr("can be any node"))) << keys;
     for (const char* deploy : {"{mode: global}", "{placement: {constraints: [node.name == a]}}"}) {
       EXPECT_EQ(warnings_for(kKind, keys + ", deploy: " + deploy), Words()) << keys;

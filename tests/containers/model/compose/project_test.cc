@@ -61,7 +61,7 @@ TEST(ComposeProjectTest, FurtherFilesAreMergedAndStoredWithTheStack) {
         " cap_add: !override [CHOWN], volumes: ['/c:/data']}}"}},
       {{"CLOUDULER_COMPOSE_OVERRIDES", "more.yaml\n"}});
   ASSERT_EQ(parsed.messages.size(), 1U);
-  EXPECT_EQ(parsed.messages[0].applies_to, AppliesTo::several_nodes);  // About the host paths.
+  EXPECT_EQ(parsed.messages[0].applies_to, AppliesTo::unplaced_paths);  // About the host paths.
   const ServiceSpec& service = parsed.spec.services.at("a");
   EXPECT_EQ(service.command, Words{"z"});
   EXPECT_EQ(service.environment, (Texts{{"A", "1"}, {"B", "3"}}));

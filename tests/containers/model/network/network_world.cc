@@ -8,8 +8,8 @@ namespace tests {
 
 using namespace container;
 
-NetworkWorld::NetworkWorld(std::uint32_t nodes) : ContainerWorld(nodes) {
-  upgrade();
+NetworkWorld::NetworkWorld(std::uint32_t nodes, std::uint32_t level) : ContainerWorld(nodes) {
+  upgrade(level);
   change_settings([](NetworkSettings& settings) { settings = new_cluster_network_settings(); });
   for (std::uint32_t node = 1; node <= nodes; ++node) {
     change_facts(node, [](NodeFacts& facts) {

@@ -13,7 +13,7 @@ namespace tests {
 /// tunnel key and is directly connected to 192.0.2.0/24.
 class NetworkWorld : public ContainerWorld {
  public:
-  explicit NetworkWorld(std::uint32_t nodes = 3);
+  explicit NetworkWorld(std::uint32_t nodes = 3, std::uint32_t level = container::kNewestFormat);
 
   void change_settings(const std::function<void(container::NetworkSettings&)>& change);
   void change_facts(std::uint32_t node, const std::function<void(container::NodeFacts&)>& change);

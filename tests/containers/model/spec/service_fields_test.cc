@@ -66,7 +66,7 @@ TEST(ServiceFieldsTest, NoFieldHasTwoRows) {
 // apply() depends on this, so nodes of different releases must agree on it.
 TEST(ServiceFieldsTest, TheFieldsThatKeepContainersAreThoseOfEarlierReleases) {
   const auto services = single_changes();
-  const std::set<std::size_t> kept{9, 10, 16, 29, 30, 31, 32, 34, 38, 41, 44, 45, 46, 47, 48};
+  const std::set<std::size_t> kept{9, 10, 16, 29, 30, 31, 32, 34, 38, 41, 44, 45, 46, 47, 48, 55};
   for (std::size_t i = 0; i < services.size(); ++i) {
     EXPECT_EQ(makes_same_containers({}, services[i]), kept.contains(i)) << "field " << i;
   }
@@ -74,7 +74,7 @@ TEST(ServiceFieldsTest, TheFieldsThatKeepContainersAreThoseOfEarlierReleases) {
 
 TEST(ServiceFieldsTest, EachAppendedFieldNeedsTheLevelThatAddedIt) {
   std::vector<std::uint32_t> expected(ServiceSpec::kFieldsAtFirst, 1);
-  expected.insert(expected.end(), {2, 3, 6, 7, 7, 7, 7, 7, 7, 7, 7, 10, 10});
+  expected.insert(expected.end(), {2, 3, 6, 7, 7, 7, 7, 7, 7, 7, 7, 10, 10, 11, 11});
   std::vector<std::uint32_t> levels;
   for (const ServiceSpec& service : single_changes()) levels.push_back(level_with(service));
   EXPECT_EQ(levels, expected);
@@ -93,12 +93,13 @@ TEST(ServiceFieldsTest, EachChangeIsListedOnceAndShown) {
   for (const ServiceSpec& service : single_changes()) {
     const StackSpec spec = stack_with(service);
     const bool is_listed = service.name.empty() && service.replicas == 1 && !service.runs_once &&
-                           !service.awaits_client;
+                           !service.awaits_client && service.second_writer_of.empty();
     EXPECT_EQ(changed_settings(secrets, "s", stack_with({}), spec, "a").size(), is_listed ? 1U : 0U)
         << text_of(spec);
     const bool is_parsed = service.digest.empty() && service.image_id.empty() &&
                            service.sealed_environment.empty() && !service.runs_once &&
-                           !service.awaits_client && service.image_revision == 0;
+                           !service.awaits_client && service.image_revision == 0 &&
+                           !service.reads_remotely && service.second_writer_of.empty();
     EXPECT_EQ(text_of(spec) != text_of(stack_with({})), is_parsed) << text_of(spec);
   }
   ServiceSpec two;
@@ -125,7 +126,7 @@ std::size_t count_fields() {
 TEST(ServiceFieldsTest, ANewFieldOfANestedStructIsNoticed) {
   EXPECT_EQ(count_fields<ServiceSpec>() - boost::pfr::tuple_size_v<ServiceSpec> -
                 boost::pfr::tuple_size_v<EngineOptions>,
-            73U)
+            74U)
       << "give the new field a level in format.cc and a text in spec_text.cc, then update this "
          "count";
 }

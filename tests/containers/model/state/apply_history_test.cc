@@ -30,7 +30,7 @@ class Writers {
     if (const auto* placed = std::get_if<PlaceInstance>(&command)) {
       const ServiceSpec& spec = *find_spec(before, placed->instance);
       const auto& drives = before.nodes.at(placed->node).facts.drives;
-      runs_[Run{placed->instance, outcome.value}] = {placed->node, claims_of(spec, drives)};
+      runs_[Run{placed->instance, outcome.value}] = {placed->node, write_claims_of(spec, drives)};
     } else if (const auto* confirmed = std::get_if<ConfirmStopped>(&command)) {
       runs_.erase(confirmed->run);
     } else if (const auto* given_up = std::get_if<GiveUpRun>(&command)) {

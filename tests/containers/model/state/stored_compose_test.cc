@@ -49,7 +49,7 @@ TEST(StoredComposeTest, TheCommandsOfLevel10KeepTheirEncoding) {
 }
 
 TEST(StoredComposeTest, ASnapshotOfLevel10KeepsItsEncoding) {
-  tests::NetworkWorld world;
+  tests::NetworkWorld world(3, 10);
   world.change_facts(1, [](NodeFacts& facts) {
     facts.network.floating = {tests::ip("192.0.2.9"), "02:00:00:00:00:01"};
   });
@@ -66,7 +66,6 @@ TEST(StoredComposeTest, ASnapshotOfLevel10KeepsItsEncoding) {
   world.start("removed.web.1", 2);
   world.apply(RemoveStack{.name = "removed"});
   State state = world.state();
-  state.cluster.format_level = 10;
   for (auto& [id, node] : state.nodes) node.facts.newest_format = 10;
   state.events.clear();
   const LeavingRow& leaving = state.leaving.begin()->second;

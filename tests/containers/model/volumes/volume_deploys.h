@@ -38,7 +38,8 @@ class VolumeDeploys : public testing::Test {
 
   /// Every node except `silent_` responds with what `stored_` has for it.
   core::Result<VolumePlan> plan(StackSpec spec, VolumeChoices choices = {}) {
-    const VolumeRequest request{"shop", std::move(spec), folder_, std::move(choices), {}, old_};
+    VolumeRequest request{"shop", std::move(spec), folder_, std::move(choices), {}, old_};
+    request.receiver = receiver_;
     VolumeSurvey survey;
     for (const char* node : {"a", "b", "c"}) {
       if (node == silent_) continue;
@@ -65,7 +66,8 @@ class VolumeDeploys : public testing::Test {
                                      .source = "",
                                      .variables = {},
                                      .volumes = planned->changes,
-                                     .stops = planned->stops})
+                                     .stops = planned->stops,
+                                     .homes = planned->homes})
                     .holds());
     Words lines;
     for (const VolumeOutcome& one : planned->outcomes) {
@@ -118,6 +120,7 @@ class VolumeDeploys : public testing::Test {
   std::map<std::string, std::map<Storage, StorageState>> stored_;  // By node; "": the drive.
   std::map<std::string, ProjectContainers> old_;
   std::string silent_;
+  std::string receiver_ = "a";
   std::string folder_;
   Words warnings_;
 };

@@ -56,6 +56,7 @@ class DeployNetworkTest : public ContainerApiTest {
   container::Words deploy(const std::string& compose, ApiJson body = ApiJson::object(),
                           const std::string& stack = "shop") {
     body["compose"] = compose;
+    body["force"] = true;  // These nodes report no tunnel, so nothing fits on the cluster network.
     const auto response = call(HttpMethod::put, "/v1/stacks/" + stack, body.dump());
     EXPECT_EQ(response.status, 200u) << response.body.at(0).view();
     return json_of(response).value("warnings", container::Words());
@@ -84,8 +85,8 @@ class DeployNetworkTest : public ContainerApiTest {
     deploy(kSpanningFile);
     EXPECT_EQ(core::encoded(spec()), before);
     EXPECT_TRUE(web_still_runs());
-    const container::DeployStack command{
-        .name = "shop", .spec = spec(), .source = {}, .variables = {}};
+    container::DeployStack command{.name = "shop", .spec = spec(), .source = {}, .variables = {}};
+    command.spec.resolved.reset();
     EXPECT_LT(format_of(command), container::feature::kClusterNetwork.level);
   }
 };

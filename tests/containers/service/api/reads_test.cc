@@ -35,7 +35,7 @@ TEST_F(ContainerApiTest, NodesAreListedWithTheirLastProbe) {
       R"({"name":"b","id":2,"role":"voter","reachable":true,"availability":"active","fenced":false,)"
       R"("leader":false,"last_probe":"2025-12-31T23:59:58.500Z","problem":"its Docker hangs",)"
       R"("address":"b:1","labels":{},"drives":{"shared":{"replicated":true}},)"
-      R"("instance_count":0,"network":{"state":"unknown",)"
+      R"("disk_full":false,"instance_count":0,"network":{"state":"unknown",)"
       R"("problem":"the node has not yet checked its host for the cluster network"}})");
   EXPECT_EQ(nodes[0]["leader"], true);
   EXPECT_EQ(nodes[0]["last_probe"], "2026-01-01T00:00:00.000Z");
@@ -86,7 +86,8 @@ TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
       R"("desired":"running","state":"running","ports":[],"outdated":false,"container":"c0ffee",)"
       R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z",)"
       R"("stable":true,"start_failures":0,"unschedulable":false,"addresses":{},)"
-      R"("image":"busybox","placed_at":null,"exited_server":false})");
+      R"("image":"busybox","placed_at":null,"exited_server":false,"total_restarts":0,)"
+      R"("last_exit_code":null,"oom_killed":false,"stopped_by_user":false})");
   EXPECT_EQ(get("/v1/instances/shop.web.1")["node"], "b");
   EXPECT_EQ(get("/v1/instances?stack=other")["instances"].size(), 0u);
   EXPECT_EQ(get("/v1/stacks")["stacks"][0]["up"], 1);

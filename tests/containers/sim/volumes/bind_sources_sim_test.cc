@@ -228,23 +228,27 @@ TEST_F(BindSourceTest, AFirstDeployThatFailedDoesNotDecideTheData) {
   EXPECT_THAT(copies(), ElementsAre(version(3)));
 }
 
-TEST_F(BindSourceTest, OnlyADeployWithTheSourceReplacesData) {
+TEST_F(BindSourceTest, ARollbackRestoresTheEarlierSource) {
   deploy(uploaded(version(1)));
   deploy(uploaded(version(2)));
   const auto rolled = api.post("/v1/stacks/shop/rollback", Json::object());
   ASSERT_TRUE(rolled) << rolled.error().context;
-  EXPECT_THAT(rolled->at("warnings").dump(), HasSubstr("keeps its data"));
-  api.world().run_for(seconds(1));
-  deploy(Json::object(), {{"keep_inputs", true}});
-  for (const int replicas : {0, 1}) {
-    ASSERT_TRUE(api.post("/v1/services/shop.app/scale", {{"replicas", replicas}}));
-    api.world().run_for(seconds(10));
-  }
-  EXPECT_THAT(copies(), ElementsAre(version(2)));
-  EXPECT_EQ(bind()["state"], "outdated");
-
-  deploy(uploaded(version(1)));
+  api.world().run_for(seconds(20));
   EXPECT_THAT(copies(), ElementsAre(version(1)));
+  EXPECT_EQ(bind()["state"], "current");
+}
+
+TEST_F(BindSourceTest, ARollbackKeepsModifiedData) {
+  deploy(uploaded(version(1)));
+  deploy(uploaded(version(2)));
+  for (std::uint32_t node = 1; node <= ApiCluster::kNodes; ++node) {
+    for (const auto& [storage, data] : api.host(node).volumes().all()) (*data)["written"] = "yes";
+  }
+  const auto modified = copies();
+  ASSERT_TRUE(api.post("/v1/stacks/shop/rollback", Json::object()));
+  api.world().run_for(seconds(20));
+  EXPECT_EQ(copies(), modified);
+  EXPECT_EQ(bind()["state"], "modified");
 }
 
 TEST_F(BindSourceTest, AnEarlierStackKeepsItsDataAndItsContainer) {

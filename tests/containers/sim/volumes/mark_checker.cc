@@ -101,8 +101,10 @@ MarkChecker::Series& MarkChecker::series_for(const Writer& writer, const std::st
   }
   if (series == nullptr) {
     const bool is_of_replica = is_image || target.ends_with("/anonymous");
+    const std::string& path = writer.storage.path;
     series = &series_.emplace_back(Series{fmt::format("{}#{}", key, series_.size()),
-                                          is_of_replica ? key : whole, writer.storage.path});
+                                          is_of_replica ? key : whole,
+                                          path.substr(path.rfind('/') + 1)});
   }
   return *series;
 }
@@ -122,8 +124,11 @@ void MarkChecker::check_overlap(const Writer& writer) {
   for (const Writer& other : writers_) {
     if (!other.runs() || other.data() != writer.data()) continue;
     const container::InstanceKey& theirs = other.instance;
-    if (role_of(theirs.service) != role_of(own.service)) {
-      reached_["shared by design"] += 1;
+    if (other.host != writer.host) {
+      fail(fmt::format("{} starts while {} writes the '{}' on another node", text_of(own),
+                       text_of(theirs), other.series->name));
+    } else if (role_of(theirs.service) != role_of(own.service)) {
+      reached_[writer.storage.drive.empty() ? "shared by design" : "shared on a drive"] += 1;
     } else if (theirs.service != own.service || theirs.slot == own.slot) {
       fail(fmt::format("{} starts while {} still writes the '{}'", text_of(own), text_of(theirs),
                        other.series->name));
@@ -131,8 +136,11 @@ void MarkChecker::check_overlap(const Writer& writer) {
   }
 }
 
-void MarkChecker::allow_failover(std::uint32_t node) {
-  for (auto& [key, series] : current_) series->failed_nodes.insert(node);
+void MarkChecker::allow_failover(std::uint32_t node, const std::set<std::string>& survivors) {
+  for (auto& [key, series] : current_) {
+    const std::string stack = key.substr(0, key.find(':')).substr(kMarksPrefix.size());
+    if (!survivors.contains(stack)) series->failed_nodes.insert(node);
+  }
 }
 
 void MarkChecker::check_at_rest() {

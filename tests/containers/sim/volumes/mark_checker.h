@@ -22,7 +22,8 @@ class MarkChecker {
   explicit MarkChecker(ApiCluster& cluster);
 
   /// The node is killed or drained, so an image's volume that is on it may be left behind.
-  void allow_failover(std::uint32_t node);
+  /// That does not hold for the stacks that were said to survive.
+  void allow_failover(std::uint32_t node, const std::set<std::string>& survivors = {});
   void add_left_behind_event(const std::string& text) { events_.insert(text); }
   /// For a healthy cluster: all marks must be stored, and each abandoned series needs its event.
   void check_at_rest();
@@ -37,7 +38,7 @@ class MarkChecker {
   struct Series {
     std::string name;        // Its file in the volume, which holds the number of the last mark.
     std::string volume;      // Only series with the same value may share storage.
-    std::string first_path;  // Of its first storage. That is the name of an image's volume.
+    std::string first_path;  // The last part of its first path, which names an image's volume.
     std::uint64_t last = 0;
     std::string location = {};
     std::set<std::uint32_t> failed_nodes = {};  // Since the cluster was last healthy with it.

@@ -59,7 +59,7 @@ ApiCluster::Json marking_project(ApiCluster::Json services) {
   for (const char* role : {"db", "cache", "api", "worker"}) {
     project["volumes"][role] = ApiCluster::Json::object();
   }
-  // A replicated drive allows only one writer.
+  // This keeps it off the default drive of a stack without the failover defaults.
   project["volumes"]["shared"]["driver"] = "local";
   return project;
 }
@@ -181,6 +181,34 @@ std::string StackOperator::settle() {
   for (const Json& row : drivers::json_field::list(volumes, "volumes")) cluster.note(row.dump());
   return find_failure().empty() ? "the cluster does not become healthy: " + problem
                                 : find_failure();
+}
+
+std::string StackOperator::lose_node(std::uint32_t node, std::uint64_t& moved_stacks) {
+  std::set<std::string> survivors;
+  const Json stacks = cluster.get("/v1/stacks").value_or(Json::object());
+  for (const Json& stack : drivers::json_field::list(stacks, "stacks")) {
+    const auto name = stack.at("name").get<std::string>();
+    const Response survival = cluster.get("/v1/stacks/" + name + "/survival");
+    if (!survival) return survival.error().context;
+    cluster.note(survival->at("text").get<std::string>());
+    if (survival->at("survives") == true) survivors.insert(name);
+  }
+  std::multiset<std::string> wanted = checker.running();
+  std::erase_if(wanted, [&survivors](const std::string& id) {
+    return !survivors.contains(id.substr(0, id.find('.')));
+  });
+  checker.allow_failover(node, survivors);
+  cluster.cut_power(node);
+  const auto all_run = [&] { return std::ranges::includes(checker.running(), wanted); };
+  if (!all_run()) moved_stacks += 1;
+  const core::Time deadline = cluster.world().now() + kSettleTimeout;
+  while (!all_run() && cluster.world().now() < deadline) cluster.world().run_for(kSettlePause);
+  if (!all_run()) {
+    return fmt::format("[{}] were said to survive, but only [{}] run", fmt::join(wanted, " "),
+                       fmt::join(checker.running(), " "));
+  }
+  cluster.start_all();
+  return settle();
 }
 
 ApiCluster::Json StackOperator::stack_states() {

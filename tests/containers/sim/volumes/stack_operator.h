@@ -40,6 +40,11 @@ class StackOperator {
   /// the first problem of the history; empty: there is none.
   std::string settle();
 
+  /// Cuts the power of a node in a healthy cluster, and waits until each stack that was said to
+  /// survive runs all its instances. Returns the problem, and counts the losses that moved such a
+  /// stack.
+  std::string lose_node(std::uint32_t node, std::uint64_t& moved_stacks);
+
   /// Waits for the backup, and restores it into a new cluster that has only the old one's volumes.
   std::string rebuild();
 

@@ -54,19 +54,14 @@ class History {
   }
 
   static const std::vector<Step>& steps() {
-    static const std::vector<Step> kSteps{{"deploy", &History::deploy},
-                                          {"deploy without a service", &History::omit_service},
-                                          {"rename", &History::rename},
-                                          {"edit in the web UI", &History::edit_in_web_ui},
-                                          {"scale", &History::scale},
-                                          {"stop", &History::stop},
-                                          {"start", &History::start},
-                                          {"roll back", &History::roll_back},
-                                          {"remove", &History::remove},
-                                          {"restore", &History::restore},
-                                          {"move", &History::move},
-                                          {"move", &History::move},
-                                          {"default drive", &History::change_default_drive}};
+    static const std::vector<Step> kSteps{
+        {"deploy", &History::deploy},       {"deploy without a service", &History::omit_service},
+        {"rename", &History::rename},       {"edit in the web UI", &History::edit_in_web_ui},
+        {"opt in", &History::opt_in},       {"scale", &History::scale},
+        {"stop", &History::stop},           {"start", &History::start},
+        {"roll back", &History::roll_back}, {"remove", &History::remove},
+        {"restore", &History::restore},     {"move", &History::move},
+        {"move", &History::move},           {"default drive", &History::change_default_drive}};
     return kSteps;
   }
 
@@ -143,6 +138,9 @@ class History {
     if (cluster_.has_volume_rows() && random_.chance(6)) {
       counts_["restore into a new cluster"] += 1;
       return operator_.rebuild();
+    }
+    if (cluster_.has_volume_rows() && random_.chance(15)) {
+      return operator_.lose_node(pick_node(), counts_["survived as forecast"]);
     }
     const std::uint32_t drained =
         cluster_.has_volume_rows() && random_.chance(20) ? pick_node() : 0;
@@ -288,6 +286,17 @@ class History {
     return operator_.change_with_advice(HttpMethod::put, stack_path(), body).has_value();
   }
 
+  Outcome opt_in() {
+    const auto stack = cluster_.get(stack_path());
+    if (!stack || stack->at("failover_defaults") == true ||
+        cluster_.format_level < container::feature::kFailoverGroups.level) {
+      return std::nullopt;
+    }
+    const Json body{
+        {"compose", stack->at("compose")}, {"keep_inputs", true}, {"failover_defaults", true}};
+    return operator_.change_with_advice(HttpMethod::put, stack_path(), body).has_value();
+  }
+
   Outcome scale() { return post_to_service("scale", {{"replicas", pick<int>({0, 0, 1, 2, 2})}}); }
   Outcome stop() {
     return random_.chance(30) ? post_to_stack("stop") : post_to_service("stop", {});
@@ -327,9 +336,11 @@ class History {
     if (volumes.empty()) return std::nullopt;
     const Json volume = pick(volumes);
     std::vector<std::string> places{"n1", "n2", "n3", "drive:ssd"};
-    // On a replicated drive, the second service that shares the volume could never run.
-    if (volume.at("name") != "shop_shared")
+    // Only a group can have two writers on a replicated drive.
+    const auto stack = cluster_.get(stack_path());
+    if (volume.at("name") != "shop_shared" || (stack && stack->at("failover_defaults") == true)) {
       places.insert(places.end(), {"drive:shared", "drive:other"});
+    }
     Json request{{"kind", "move"}, {"volume", volume.at("name")}, {"to", pick(places)}};
     if (volume.at("node") != "") request["node"] = volume.at("node");
     return cluster_.post("/v1/volume-jobs", request).has_value();
@@ -378,6 +389,8 @@ TEST(VolumeHistoryTest, AnyHistoryKeepsAllMarksAndOneWriter) {
                            "daemon killed",
                            "restore into a new cluster",
                            "shared by design",
+                           "shared on a drive",
+                           "survived as forecast",
                            "image left behind",
                            "named kept",
                            "anonymous kept",

@@ -337,9 +337,11 @@ TEST_F(VolumeScriptTest, AServiceIsNotScaledUpWhileItsVolumeMovesToADrive) {
   EXPECT_THAT(post("/v1/services/shop.api/scale", {{"replicas", 2}}), HasSubstr("is being copied"));
 }
 
-TEST_F(VolumeScriptTest, AVolumeOfTwoStoppedServicesDoesNotMoveToAReplicatedDrive) {
-  deploy_up(marking_project({{"api", marking_service("shop", "api", {"shared"})},
-                             {"worker", marking_service("shop", "worker", {"shared"})}}));
+TEST_F(VolumeScriptTest, AVolumeOfTwoUngroupedServicesDoesNotMoveToAReplicatedDrive) {
+  Json project = marking_project({{"api", marking_service("shop", "api", {"shared"})},
+                                  {"worker", marking_service("shop", "worker", {"shared"})}});
+  project["x-clouduler"]["failover_defaults"] = false;
+  deploy_up(project);
   EXPECT_EQ(post("/v1/stacks/shop/stop"), "");
   const Json request{{"kind", "move"}, {"volume", "shop_shared"}, {"to", "drive:shared"}};
   EXPECT_THAT(post("/v1/volume-jobs", request), HasSubstr("could not run after the move"));

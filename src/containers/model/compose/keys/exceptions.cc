@@ -52,7 +52,8 @@ void warn_of_host_use(const Place& place, const ServiceSpec& spec) {
   if (spec.is_global || spec.replicas == 0 || !spec.constraints.empty()) return;
   const std::string use = find_host_use(spec);
   if (use.empty()) return;
-  place.warn_of_key_for(AppliesTo::several_nodes,
+  const bool is_path = use.starts_with("mounts ");
+  place.warn_of_key_for(is_path ? AppliesTo::unplaced_paths : AppliesTo::several_nodes,
                         fmt::format("the service {} of the node that runs it, which can be any "
                                     "node: choose one with deploy.placement.constraints",
                                     use));

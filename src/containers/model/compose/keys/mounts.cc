@@ -57,7 +57,8 @@ void read_named(const Place& place, const std::string& name, Mount& mount) {
 void read_source(const Place& place, const MountDraft& draft, Mount& mount) {
   const std::string& source = draft.source;
   if (source.empty()) {
-    place.warn(
+    place.warn_for(
+        AppliesTo::local_volumes,
         "an anonymous volume pins the instance to its node: name the volume, or use a drive");
   } else if (source.starts_with("drive:")) {
     read_drive(place, std::string_view(source).substr(6), mount);

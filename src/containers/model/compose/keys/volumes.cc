@@ -197,6 +197,7 @@ void set_stack_volume(const Place& place, const std::string& key, Mount& mount) 
   }
   const std::string path = *folder + "/" + key;
   set_drive(place, path.substr(0, path.find('/')), path.substr(path.find('/') + 1), mount);
+  place.reading().deferred.default_paths.insert({mount.source, mount.path});
 }
 
 void read_volumes(const Place& place) {

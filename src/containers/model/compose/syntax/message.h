@@ -16,8 +16,12 @@ enum class AppliesTo : std::uint8_t {
   any_network,
   cluster_network,
   single_node_networks,
-  host_ports,     // The service publishes a fixed port in host mode, on either kind of network.
-  several_nodes,  // The cluster has more than one node.
+  host_ports,      // The service publishes a fixed port in host mode, on either kind of network.
+  several_nodes,   // The cluster has more than one node.
+  local_volumes,   // The stack's anonymous volumes are not on a drive.
+  unplaced_paths,  // Several nodes, and the stack lacks the failover defaults.
+  /// The stack lacks the failover defaults. The deploy then fails with this message.
+  without_groups,
 };
 
 /// Where something stands in the file, from 1. Line 0: nowhere in particular.

@@ -65,8 +65,9 @@ struct Reading {
   std::optional<bool> is_swarm;       // Whether Swarm's defaults apply; none: not chosen.
   std::map<std::string, BuildSpec> builds;  // By service.
   DeferredDefaults deferred;
-  std::optional<bool> compose_defaults;  // `x-clouduler.compose_defaults`.
-  Texts disabled_services;               // Each with its first profile.
+  std::optional<bool> failover_defaults;  // `x-clouduler.failover_defaults`.
+  std::optional<bool> compose_defaults;   // `x-clouduler.compose_defaults`.
+  Texts disabled_services;                // Each with its first profile.
 
   const std::string* find_variable(const std::string& name);
   void say(Message message);

@@ -76,6 +76,24 @@ bool mark_followed_binds(State& state, const std::string& stack, const Words& fo
   return has_changed;
 }
 
+std::map<std::size_t, std::string> reseeded_binds(const State& state, const std::string& stack,
+                                                  const StackSpec& before, const StackSpec& after,
+                                                  const std::string& service) {
+  std::map<std::size_t, std::string> binds;
+  if (!state.cluster.supports(feature::kBindRollback)) return binds;
+  const std::vector<Mount>& mounts = after.services.at(service).mounts;
+  for (std::size_t i = 0; i < mounts.size(); ++i) {
+    const auto storage = storage_of(after, stack, mounts[i]);
+    if (!storage || !mounts[i].has_upload()) continue;
+    for (const Mount& old : before.services.at(service).mounts) {
+      if (storage_of(before, stack, old) == storage && seed_digest(old) != seed_digest(mounts[i])) {
+        binds[i] = volume_at(state.volumes, address_of(*storage));
+      }
+    }
+  }
+  return binds;
+}
+
 std::vector<VolumeJob> plan_follow_jobs(const State& state, const std::string& node) {
   std::vector<VolumeJob> jobs;
   const auto has_job = [](const auto& copy) { return copy.second.job != core::Index{}; };

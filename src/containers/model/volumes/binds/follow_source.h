@@ -20,6 +20,12 @@ inline constexpr std::size_t kKeptFollowedCopies = 3;
 /// and unmarks those whose source is no longer deployed. Returns whether a row has changed.
 bool mark_followed_binds(State& state, const std::string& stack, const Words& followed);
 
+/// The binds of a service whose uploaded source differs between two versions of its stack, by the
+/// index of the mount in `after`.
+std::map<std::size_t, std::string> reseeded_binds(const State& state, const std::string& stack,
+                                                  const StackSpec& before, const StackSpec& after,
+                                                  const std::string& service);
+
 /// The jobs that the node should begin now, without their tokens and times. The copies of one
 /// volume take turns, so that replicas restart one node at a time.
 std::vector<VolumeJob> plan_follow_jobs(const State& state, const std::string& node);

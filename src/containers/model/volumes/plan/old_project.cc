@@ -70,7 +70,7 @@ void check_old_project(PlanDraft& draft, const std::vector<WantedVolume>& wanted
         for (const WantedVolume& volume : wanted) {
           if (is_running) check_uploaded_data(draft, node, old, volume);
         }
-        if (!writes_host_path(service->second) || !warned.insert(old.service).second) continue;
+        if (!has_host_data(service->second) || !warned.insert(old.service).second) continue;
         draft.plan.warnings.push_back(fmt::format(
             "warning: service {0} writes to a host directory, which the cluster does not track; "
             "to take over the data of container {1}, stop that container first, and give the "

@@ -56,6 +56,7 @@ class BindReviewer {
         previous_(deployed_seed(draft.state, stack_, volume.name)),
         source_(deployed_source(draft.state, stack_, volume.name)),
         has_content_(has_source_content(mount)) {
+    is_sent_ = draft.request.is_rollback && mount.has_upload();
     for (const std::string& source : draft.request.sent_sources) {
       if (!is_bind_source(source, volume.name)) continue;
       source_ = source;
@@ -147,7 +148,7 @@ class BindReviewer {
   const std::string previous_;  // The source's digest in the deployed version; empty: none.
   std::string source_;
   const bool has_content_;
-  bool is_sent_ = false;  // The request comes from the project, and may replace data.
+  bool is_sent_ = false;  // The request has the source's files, and may replace data.
 };
 
 }  // namespace

@@ -6,8 +6,11 @@
 #include <utility>
 
 #include "containers/model/compose/syntax/place.h"
+#include "containers/model/volumes/plan/default_storage.h"
+#include "containers/model/volumes/plan/host_paths.h"
 #include "containers/model/volumes/plan/locate_volume.h"
 #include "containers/model/volumes/plan/old_project.h"
+#include "containers/model/volumes/plan/remote_readers.h"
 #include "containers/model/volumes/plan/renamed_services.h"
 #include "containers/model/volumes/plan/review_binds.h"
 #include "containers/model/volumes/plan/review_driver.h"
@@ -102,6 +105,24 @@ core::Result<void> check_choices(const PlanDraft& draft, const std::vector<Wante
   return {};
 }
 
+core::Result<void> settle_refusals(PlanDraft& draft) {
+  VolumePlan& plan = draft.plan;
+  Words lines;
+  for (const auto& [name, text] : draft.refusals) {
+    lines.push_back(fmt::format("{} {} {}", name.starts_with('/') ? "path" : "volume", name, text));
+  }
+  if (lines.empty()) return {};
+  if (!draft.request.choices.stops_if_missing) {
+    plan.refusal = fmt::format("{}", fmt::join(lines, ".\n"));
+    if (!draft.request.is_preview) return core::fail(core::Errc::conflict, plan.refusal);
+    return {};
+  }
+  // A restore has no options for these decisions, so the user makes them at the start.
+  for (const std::string& line : lines) plan.warnings.push_back("warning: " + line);
+  plan.stops = true;
+  return {};
+}
+
 }  // namespace
 
 const char* name_of(VolumeAction action) {
@@ -118,9 +139,10 @@ const char* name_of(VolumeAction action) {
 std::set<Storage> storages_to_survey(const State& state, const VolumeRequest& request) {
   const bool has_choices = request.choices != VolumeChoices();
   const std::set<std::string> running = running_volumes(state, request.stack);
-  std::set<Storage> storages;
-  for (const WantedVolume& volume :
-       wanted_volumes(state, request.stack, request.spec, request.folder)) {
+  std::set<Storage> storages = host_paths_to_survey(state, request);
+  auto wanted = wanted_volumes(state, request.stack, request.spec, request.folder);
+  (void)choose_default_storage(state, request, wanted);
+  for (const WantedVolume& volume : wanted) {
     const bool is_known = running.contains(volume.name) && !involves_driver(state, volume);
     if (is_known && !has_choices && !request.is_preview) continue;
     storages.insert(volume.declared.front());
@@ -151,7 +173,8 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   follow_renamed_services(draft);
   State after = state;
   edit_volumes(after.volumes, plan.changes, state.cluster.identity, next(state.applied));
-  const auto wanted = wanted_volumes(after, request.stack, request.spec, request.folder);
+  auto wanted = wanted_volumes(after, request.stack, request.spec, request.folder);
+  plan.warnings = choose_default_storage(after, request, wanted);
   for (const WantedVolume& volume : wanted) locate_volume(draft, volume);
 
   after.volumes = state.volumes;
@@ -160,6 +183,10 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   StackSpec redirected = request.spec;
   resolve_volumes(after.volumes, request.stack, redirected);
   plan.needs_deploy = redirected.services != plan.spec.services;
+  mark_system_paths(plan.spec);
+  mark_remote_readers(draft);
+  place_host_paths(draft);
+  for (const auto& [instance, node] : plan.homes) after.homes[instance] = node;
   StackRow& planned = after.stacks[request.stack];
   planned.spec = plan.spec;
   planned.follows_sources = planned.follows_sources || !state.stacks.contains(request.stack);
@@ -185,18 +212,7 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
     if (!copies.empty()) outcome.target = copies.front().second.target;
   }
   TRY_VOID(check_choices(draft, wanted));
-  Words lines;
-  for (const auto& [name, text] : draft.refusals) {
-    lines.push_back(fmt::format("volume {} {}", name, text));
-  }
-  if (!lines.empty() && !request.choices.stops_if_missing) {
-    plan.refusal = fmt::format("{}", fmt::join(lines, ".\n"));
-    if (!request.is_preview) return core::fail(core::Errc::conflict, plan.refusal);
-    lines.clear();
-  }
-  // A restore has no options for these decisions, so the user makes them at the start.
-  for (const std::string& line : lines) plan.warnings.push_back("warning: " + line);
-  plan.stops = plan.stops || !lines.empty();
+  TRY_VOID(settle_refusals(draft));
   plan.changes_volumes =
       !draft.origins.empty() || (!state.stacks.contains(request.stack) && !plan.outcomes.empty()) ||
       std::ranges::any_of(plan.outcomes, [](const VolumeOutcome& one) {

@@ -36,6 +36,9 @@ struct VolumeRequest {
   std::map<std::string, ProjectContainers> old_containers = {};  // By node.
   Words sent_sources = {};  // The sources of binds that came with the request, such as `./data`.
   bool is_preview = false;  // A refusal is part of the plan, instead of an error.
+  std::set<Storage> default_paths = {};  // The paths below `folder` that the file does not name.
+  bool is_rollback = false;   // Unmodified binds return to the sources that `spec` has stored.
+  std::string receiver = {};  // The name of the node that received the request.
 };
 
 /// The storages that each node has reported, by the node's name.
@@ -71,7 +74,8 @@ struct VolumePlan {
   /// deployed.
   bool needs_deploy = false;
   Words warnings = {};
-  Words followed = {};       // See DeployStack::followed.
+  Words followed = {};                             // See DeployStack::followed.
+  std::map<InstanceKey, core::NodeId> homes = {};  // See DeployStack::homes.
   std::string refusal = {};  // Of a preview. Such a plan must not be carried out.
 };
 

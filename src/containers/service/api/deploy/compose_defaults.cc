@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "containers/model/compose/paths.h"
 #include "containers/model/state/features.h"
 #include "containers/service/api/asked.h"
 
@@ -28,29 +29,87 @@ void ignore_dependency_restarts(container::StackSpec& spec, std::vector<std::str
   }
 }
 
+struct ModeChoice {
+  const char* field = nullptr;  // Of the request, and of the file's `x-clouduler`.
+  cluster::Feature feature;
+  std::optional<bool> in_file;
+  std::optional<bool> deployed = {};  // None: the stack is new.
+};
+
+core::Result<bool> choose_mode(const container::State& state, const ApiJson& asked,
+                               const ModeChoice& mode, std::vector<std::string>& warnings) {
+  const bool is_supported = state.cluster.supports(mode.feature);
+  const bool fallback = is_supported && mode.in_file.value_or(mode.deployed.value_or(true));
+  TRY(const bool has, flag_in(asked, mode.field, fallback));
+  if (has) TRY_VOID(state.cluster.require(mode.feature));
+  if (mode.in_file.value_or(has) != has) {
+    // Earlier releases ignored the key, so a file that has it must stay deployable.
+    warnings.push_back(fmt::format("warning: x-clouduler.{}: this key is ignored: {}", mode.field,
+                                   is_supported
+                                       ? "the request overrides it, but only for this deploy"
+                                       : mode.feature.refusal(state.cluster.format_level)));
+  }
+  return has;
+}
+
 }  // namespace
 
 core::Result<void> choose_compose_defaults(const container::State& state, const std::string& stack,
                                            const ApiJson& asked,
                                            container::compose::ParsedStack& parsed,
                                            std::vector<std::string>& warnings) {
-  constexpr auto kFeature = container::feature::kComposeParity.named("`compose_defaults`");
-  const bool is_supported = state.cluster.supports(kFeature);
   const auto row = state.stacks.find(stack);
-  const bool had = row == state.stacks.end() ? is_supported : row->second.spec.has_compose_defaults;
-  const bool fallback = is_supported && parsed.compose_defaults.value_or(had);
-  TRY(const bool has, flag_in(asked, "compose_defaults", fallback));
-  if (has) TRY_VOID(state.cluster.require(kFeature));
-  if (parsed.compose_defaults.value_or(has) != has) {
-    // Earlier releases ignored the key, so a file that has it must stay deployable.
-    warnings.push_back("warning: x-clouduler.compose_defaults: this key is ignored: " +
-                       (is_supported ? "the request overrides it, but only for this deploy"
-                                     : kFeature.refusal(state.cluster.format_level)));
-  }
-  if (row != state.stacks.end() && has != had) warnings.push_back(defaults_change_note(stack, has));
+  ModeChoice mode{.field = "compose_defaults",
+                  .feature = container::feature::kComposeParity.named("`compose_defaults`"),
+                  .in_file = parsed.compose_defaults};
+  if (row != state.stacks.end()) mode.deployed = row->second.spec.has_compose_defaults;
+  TRY(const bool has, choose_mode(state, asked, mode, warnings));
+  if (has != mode.deployed.value_or(has)) warnings.push_back(defaults_change_note(stack, has));
   parsed.spec.has_compose_defaults = has;
   parsed.spec.is_swarm = has && parsed.is_swarm;
   if (!has) ignore_dependency_restarts(parsed.spec, warnings);
+  return {};
+}
+
+core::Result<void> choose_failover_defaults(const container::State& state, const std::string& stack,
+                                            const ApiJson& asked, const std::string& volume_folder,
+                                            container::compose::ParsedStack& parsed,
+                                            std::vector<std::string>& warnings) {
+  const auto row = state.stacks.find(stack);
+  ModeChoice mode{.field = "failover_defaults",
+                  .feature = container::feature::kFailoverGroups.named("`failover_defaults`"),
+                  .in_file = parsed.failover_defaults};
+  if (row != state.stacks.end()) mode.deployed = row->second.spec.has_failover_defaults();
+  TRY(const bool has, choose_mode(state, asked, mode, warnings));
+  if (has != mode.deployed.value_or(has)) {
+    warnings.push_back(fmt::format(
+        "note: this deploy turns the failover defaults {} for stack {}{}", has ? "on" : "off",
+        stack,
+        has ? ", so services that share a volume move to one node, and each new container gets a "
+              "stable host name"
+            : ""));
+  }
+  container::StackSpec& spec = parsed.spec;
+  if (has) {
+    spec.resolved = container::resolve_behavior(
+        {.has_compose_defaults = spec.has_compose_defaults,
+         .is_swarm = spec.is_swarm,
+         .has_failover_defaults = true,
+         .volume_folder = container::compose::normalised(volume_folder).value_or("")});
+  }
+  const auto needs_groups = [](const container::compose::Message& message) {
+    return message.applies_to == container::compose::AppliesTo::without_groups;
+  };
+  if (has) std::erase_if(parsed.messages, needs_groups);
+  for (container::compose::Message& message : parsed.messages) {
+    if (!needs_groups(message)) continue;
+    message.severity = container::compose::Severity::error;
+    message.text += state.cluster.supports(mode.feature)
+                        ? ". To keep the services on one node instead, deploy with "
+                          "--failover-defaults"
+                        : ". To keep the services on one node instead, run `clouduler node "
+                          "finalize-upgrade`, and deploy with --failover-defaults";
+  }
   return {};
 }
 

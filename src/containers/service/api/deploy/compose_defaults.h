@@ -19,4 +19,12 @@ core::Result<void> choose_compose_defaults(const container::State& state, const 
                                            container::compose::ParsedStack& parsed,
                                            std::vector<std::string>& warnings);
 
+/// Chooses the failover defaults in the same way, with `failover_defaults`, and resolves all modes
+/// into StackSpec::resolved. Call it after choose_compose_defaults(). `volume_folder` is DRIVE/PATH
+/// of the stack's named volumes, or empty.
+core::Result<void> choose_failover_defaults(const container::State& state, const std::string& stack,
+                                            const ApiJson& asked, const std::string& volume_folder,
+                                            container::compose::ParsedStack& parsed,
+                                            std::vector<std::string>& warnings);
+
 }  // namespace drivers

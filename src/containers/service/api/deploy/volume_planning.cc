@@ -85,6 +85,8 @@ ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
     }
     co_return container::VolumePlan{.spec = std::move(request.spec)};
   }
+  const auto self = view->nodes.find(call.service.status().self);
+  if (self != view->nodes.end()) request.receiver = self->second.name;
   const std::set<container::Storage> wanted = storages_to_survey(*view, request);
   const std::vector<container::Storage> storages(wanted.begin(), wanted.end());
   std::map<std::string, core::NodeId> nodes;

@@ -10,6 +10,7 @@
 #include "containers/model/rollout/run_watch.h"
 #include "containers/model/run/one_off_writers.h"
 #include "containers/model/schedule/explain.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/spec/port_range.h"
 #include "containers/model/state/run_status.h"
@@ -121,7 +122,11 @@ ApiJson instance_row(const ApiMoment& moment, Reasons& reasons, const InstanceKe
       {"addresses", addresses_json(row.addresses)},
       {"image", running_image(*moment.view, key, row)},
       {"placed_at", is_placed && row.placed_ms != 0 ? time_json(row.placed_ms) : ApiJson(nullptr)},
-      {"exited_server", is_exited_server(*moment.view, key, row)}};
+      {"exited_server", is_exited_server(*moment.view, key, row)},
+      {"total_restarts", std::max(seen.crashes, restart_count(row))},
+      {"last_exit_code", seen.crashes > 0 ? ApiJson(seen.crash_exit_code) : ApiJson(nullptr)},
+      {"oom_killed", seen.was_out_of_memory},
+      {"stopped_by_user", seen.is_stopped_by_user}};
 }
 
 ApiJson leaving_row(const ApiMoment& moment, const container::Run& run,
@@ -166,7 +171,8 @@ ApiJson stack_row(const container::State& state, const std::string& name,
       {"cluster_network", std::ranges::any_of(row.spec.services, uses_cluster_network)},
       {"one_off", row.cause.kind == container::DeployCause::Kind::run},
       {"stopped", row.is_stopped},
-      {"compose_defaults", row.spec.has_compose_defaults}};
+      {"compose_defaults", row.spec.has_compose_defaults},
+      {"failover_defaults", row.spec.has_failover_defaults()}};
 }
 
 ApiJson ports_json(const container::ServiceSpec& service) {

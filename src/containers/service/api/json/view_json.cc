@@ -95,6 +95,7 @@ ApiJson node_row(const ApiMoment& moment, const container::NetworkHealth& health
                  {"address", row.facts.address},
                  {"labels", row.facts.labels},
                  {"drives", std::move(drives)},
+                 {"disk_full", row.facts.is_disk_full},
                  {"instance_count", instances},
                  {"network", node_network_json(*moment.view, health, id)}};
 }
@@ -177,6 +178,7 @@ ApiJson nodes_json(const ApiMoment& moment) {
     if (id == moment.status.self) add_own_clocks(moment, list.back());
   }
   ApiJson warnings = voter_warnings(*moment.view);
+  for (const std::string& warning : disk_warnings(*moment.view)) warnings.push_back(warning);
   for (const std::string& warning : network_warnings(*moment.view)) warnings.push_back(warning);
   for (const std::string& warning : moment.view->ceph.warnings) warnings.push_back(warning);
   for (const std::string& warning : volume_backup_warnings(*moment.view, moment.wall_ms)) {

@@ -34,6 +34,19 @@ bool can_move(const container::ServiceSpec& service) {
   return !service.is_global && !is_tied(service);
 }
 
+std::string nested_volume_warning(const container::State& state, const InstanceVolume& volume) {
+  for (const auto& [inner, outer] : nested_volumes(state, volume.instance)) {
+    if (inner.target != volume.target) continue;
+    return fmt::format(
+        "warning: the image of service {} keeps {} in a volume of its own, so volume {} at {} and "
+        "its backups lack that data, and a failover starts without it; run `clouduler volume move "
+        "{} --to drive:{}`",
+        volume.instance.service, inner.target, outer.name, outer.target, inner.name,
+        outer.storage.drive.empty() ? "NAME" : outer.storage.drive);
+  }
+  return "";
+}
+
 /// The nodes report these volumes. Where one has a row, the row decides whether it is in use.
 std::map<NodeAndName, InstanceVolumeUse> all_instance_volumes(const container::State& state) {
   std::map<NodeAndName, InstanceVolumeUse> uses;
@@ -222,6 +235,8 @@ ApiJson volume_warnings_json(const container::State& state, const std::string& s
           "warning: node {0} keeps earlier data of {1} ({2}) in the volume {3}. If you no longer "
           "need it, run `clouduler volume rm {3} --node {0}`",
           place.first, text_of(volume.instance), volume.target, volume.name));
+    } else if (std::string nested = nested_volume_warning(state, volume); !nested.empty()) {
+      warnings.insert(std::move(nested));
     } else if (can_move(*find_spec(state, volume.instance))) {
       warnings.insert(fmt::format(
           "warning: the image of service {0} stores data in {1}, and the compose file mounts "

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "containers/model/placement/claim.h"
+#include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
 #include "containers/model/rollout/dependents.h"
 #include "containers/model/schedule/explain.h"
@@ -40,7 +41,7 @@ std::string Reasons::why_not_yet(const container::InstanceKey& key) const {
     // The old node no longer reports a drive that it has lost.
     std::map<std::string, container::Drive> drives;
     for (const Claim& claim : leaving->second.claims) drives[claim.drive].is_replicated = true;
-    if (!exclude(container::claims_of(*spec, drives), leaving->second.claims)) continue;
+    if (!exclude(claims_of(state, key, drives), leaving->second.claims)) continue;
     return "; " + handover.why;
   }
   return "";
@@ -64,9 +65,9 @@ container::Explanation Reasons::explain(const container::InstanceKey& key) {
       return {"other nodes cannot reach the instance: " + health_->problem(row.node)};
     }
     if (node == nullptr || row.is_outdated) return {find_update_hold(*moment_.view, key, row)};
-    const std::string* lost = find_missing_drive(*node, *find_spec(*moment_.view, key));
-    if (lost == nullptr) return {""};
-    return {"the node has lost drive " + *lost +
+    const std::string lost = find_missing_drive(*moment_.view, key, *node);
+    if (lost.empty()) return {""};
+    return {"the node has lost drive " + lost +
             ", and the instance moves only if another node can run it; see `clouduler drive ls`"};
   }
   if (row.node != core::NodeId{} || container::is_completed(row)) return {row.seen.why};

@@ -49,7 +49,7 @@ core::Result<std::uint32_t> read_scale_request(const ApiJson& asked) {
 core::Result<RollbackRequest> read_rollback_request(const std::string& stack,
                                                     const ApiJson& asked) {
   TRY_VOID(check_names(asked, {"version", "pull_wait", "new_volumes", "adopt_volumes",
-                               "allow_foreign_writers", "dry_run"}));
+                               "allow_foreign_writers", "force", "dry_run"}));
   RollbackRequest request;
   request.stack = stack;
   TRY(request.pull_wait, pull_wait_in(asked));

@@ -26,6 +26,7 @@
 #include "containers/service/api/releases/image_pulls.h"
 #include "containers/service/api/releases/release_json.h"
 #include "containers/service/api/releases/release_requests.h"
+#include "containers/service/api/releases/stack_survival.h"
 #include "containers/service/modules/network/network_module.h"
 #include "containers/service/uploads/inline_uploads.h"
 
@@ -82,6 +83,8 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   DeployStack& command = draft.command;
   container::VolumeRequest request{command.name, command.spec, draft.volume_folder};
   request.is_preview = is_preview;
+  request.is_rollback = command.cause.kind == container::DeployCause::Kind::rollback;
+  request.default_paths = draft.default_paths;
   request.sent_sources = sent_bind_sources(call.body);
   CO_TRY(request.choices, read_volume_choices(call.body));
   CO_TRY(command.stops, flag_in(call.body, "stopped", false));
@@ -97,6 +100,7 @@ ports::Task<core::Result<void>> settle_volumes(const ApiCall& call, DeployReques
   command.spec = std::move(plan.spec);
   command.volumes = plan.changes;
   command.followed = plan.followed;
+  command.homes = plan.homes;
   command.stops = command.stops || plan.stops;
   draft.warnings.insert(draft.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   draft.volumes = volume_plan_json(plan);
@@ -141,11 +145,13 @@ container::Texts kept_image_ids(const container::StackSpec& spec) {
   return ids;
 }
 
-/// The effect of pull_and_propose() on `draft`, as the `services` of a dry run. It pulls nothing,
-/// so only a missing image with `pull_policy: never` is an error.
+/// The effect of pull_and_propose() on `draft`, as the `services` and `survival` of a dry run. It
+/// pulls nothing, so only a missing image with `pull_policy: never` is an error.
 ApiTask preview_services(const ApiCall& call, DeployRequest& draft, Words unbuilt) {
   const container::StatePtr view = call.service.view();
   CO_TRY(const auto forecasts, forecast_deploy(*view, draft.command, call.options.secrets));
+  CO_TRY(const bool is_forced, flag_in(call.body, "force", false));
+  CO_TRY(auto settled, co_await settle_deploy(call, view, draft.command, is_forced));
   container::StackSpec local = draft.command.spec;
   std::erase_if(local.services, [&unbuilt](const auto& one) {
     return image_request(one.second).mode != container::PullMode::never ||
@@ -156,7 +162,9 @@ ApiTask preview_services(const ApiCall& call, DeployRequest& draft, Words unbuil
                   call.timers.now() + kDefaultPullWait);
   CO_TRY(const PullOutcome checked, co_await std::move(checking));
   draft.warnings.insert(draft.warnings.end(), checked.warnings.begin(), checked.warnings.end());
-  co_return forecast_json(forecasts, unbuilt);
+  ApiJson survival = co_await survival_json(call, std::move(settled), draft.command.name, unbuilt);
+  co_return ApiJson{{"services", forecast_json(forecasts, unbuilt)},
+                    {"survival", std::move(survival)}};
 }
 
 /// The reason why a deploy would fail is in the response's `refusal`, because `restore` compares
@@ -192,7 +200,7 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   }
   response["warnings"] = draft.warnings;
   if (services) {
-    response["services"] = *services;
+    response.update(*services);
   } else {
     response["refusal"] = services.error().context;
   }
@@ -230,6 +238,11 @@ ApiTask pull_and_propose(const ApiCall& call, DeployRequest draft,
                          std::optional<core::Time> pull_wait) {
   const std::string name = draft.command.name;
   Words& warnings = draft.warnings;
+  CO_TRY(const bool is_forced, flag_in(call.body, "force", false));
+  if (const auto view = call.service.view(); !is_forced && view->stacks.contains(name)) {
+    const auto settled = co_await settle_deploy(call, view, draft.command, false);
+    if (!settled) co_return tl::unexpected(settled.error());
+  }
   auto pulling = pull_images(call.service, call.timers,
                              images_needed(*call.service.view(), name, draft.command.spec),
                              call.timers.now() + pull_wait.value_or(kDefaultPullWait));
@@ -254,6 +267,8 @@ ApiTask pull_and_propose(const ApiCall& call, DeployRequest draft,
   ApiJson response{{"name", name}, {"version", version}, {"warnings", warnings}};
   response["applied_index"] = core::raw(call.service.view()->applied);
   response.update(draft.volumes);
+  const auto survival = co_await deployed_survival_json(call, name);
+  if (survival) response["survival"] = *survival;
   co_return response;
 }
 
@@ -355,10 +370,9 @@ ApiTask propose_rollback(const ApiCall& call, RollbackRequest request, bool is_d
   CO_TRY_VOID(check(*call.service.view(), request.stack, draft.command.spec));
   if (is_dry) {
     CO_TRY(const ApiJson services, co_await preview_services(call, draft, Words()));
-    ApiJson preview{{"name", request.stack},
-                    {"restores", core::raw(restores)},
-                    {"warnings", draft.warnings},
-                    {"services", services}};
+    ApiJson preview{
+        {"name", request.stack}, {"restores", core::raw(restores)}, {"warnings", draft.warnings}};
+    preview.update(services);
     preview.update(draft.volumes);
     co_return preview;
   }

@@ -64,7 +64,8 @@ ApiTask start_target(const ApiCall& call, ServiceAddress target) {
   container::SetStopped command{.stack = target.stack,
                                 .service = target.service,
                                 .is_stopped = false,
-                                .volumes = plan.changes};
+                                .volumes = plan.changes,
+                                .homes = plan.homes};
   ApiJson response = volume_plan_json(plan);
   response["warnings"] = plan.warnings;
   co_return co_await propose_stopped(call, std::move(command), std::move(response));

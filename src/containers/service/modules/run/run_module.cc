@@ -57,6 +57,7 @@ Result<void> read_run_streams(const ApiJson& body, OneOffRequest& request) {
     return core::fail(Errc::invalid, "'output' must be \"attach\" or \"log\"");
   }
   if (output) request.output = output == "log" ? OneOffOutput::log : OneOffOutput::attach;
+  TRY(request.allows_second_writer, flag_in(body, "allow_second_writer", false));
   TRY(request.has_stdin, flag_in(body, "stdin", false));
   TRY(request.has_terminal, flag_in(body, "tty", false));
   if ((request.has_stdin || request.has_terminal) && request.output != OneOffOutput::attach) {
@@ -81,7 +82,7 @@ Result<OneOffRequest> read_run_request(const std::string& id, const std::string&
   }
   TRY(const ApiJson body, body_object(text));
   TRY_VOID(check_names(body, {"command", "entrypoint", "environment", "user", "workdir", "key",
-                              "output", "stdin", "tty"}));
+                              "output", "stdin", "tty", "allow_second_writer"}));
   TRY(const auto key, text_in(body, "key"));
   OneOffRequest request{
       .stack = id.substr(0, dot), .service = id.substr(dot + 1), .key = key.value_or("")};

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/volume_backups/backup_schedule.h"
 #include "containers/model/volume_jobs/job_status.h"
 #include "containers/model/volumes/volume_table.h"
 #include "containers/service/modules/volume_jobs/storage_check.h"
@@ -136,7 +137,10 @@ Task<Result<void>> JobWorker::attempt(WorkPtr work) {
     co_return core::fail(Errc::conflict, "the node cannot use the backup repository");
   }
   CO_TRY_VOID(co_await await_writers(work));
-  if (job.kind == VolumeJob::Kind::backup) co_return co_await back_up(work);
+  if (job.kind == VolumeJob::Kind::backup) {
+    work->warnings = incomplete_backup_warnings(*context_.service.view(), job);
+    co_return co_await back_up(work);
+  }
   CO_TRY(const auto states, co_await check_job_storage(context_, job, JobStage::running));
   if (job.kind == VolumeJob::Kind::move) {
     for (std::uint32_t i = 0; i < job.transfers.size(); ++i) {

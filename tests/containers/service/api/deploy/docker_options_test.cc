@@ -128,8 +128,8 @@ TEST_F(DockerOptionsTest, ASubpathOnTheDefaultDriveIsPartOfItsVolume) {
   EXPECT_EQ(mount_of("one").path, "shop/data");
   EXPECT_EQ(mount_of("one").subpath, "a");
   run("shop.one.1", 1);
-  run("shop.two.1", 2);
-  EXPECT_EQ(service.world.row("shop.two.1").claims.at(0).path, "shop/data/b");
+  run("shop.two.1", 1);
+  EXPECT_EQ(service.world.row("shop.two.1").claims.back().path, "shop/data/b");
 }
 
 TEST_F(DockerOptionsTest, ASubpathThatWasAVolumeOfItsOwnStaysOne) {
