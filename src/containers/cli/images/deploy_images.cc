@@ -138,7 +138,7 @@ class LocalImageSet {
     if (is_dry_run_ && !options_.builds_none) return build_for_dry_run(service, tag);
     if (!options_.builds_none) {
       tell("building image {} for service {}\n", tag, service);
-      TRY(ids_[service], build_local_image(spec, tag, images_.project_directory));
+      TRY(ids_[service], build_local_image(spec, tag, images_.project_directory, false));
       return {};
     }
     TRY(const auto id, look_up(service, tag));
@@ -154,7 +154,8 @@ class LocalImageSet {
     TRY(const auto tagged, look_up(service, tag));
     if (uncertain_.contains(service)) return {};
     tell("building the image of service {} for comparison\n", service);
-    const auto id = build_local_image(images_.builds.at(service), "", images_.project_directory);
+    const auto id =
+        build_local_image(images_.builds.at(service), tag, images_.project_directory, true);
     if (!id && !has_unmoved_tag_) return tl::unexpected(id.error());
     if (id) ids_[service] = *id;
     if (has_unmoved_tag_) uncertain_.insert(service);

@@ -10,6 +10,7 @@
 
 #include "base/adapters/process/process.h"
 #include "base/cli/flags.h"
+#include "base/cli/tell.h"
 #include "containers/adapters/docker/docker_request.h"
 #include "containers/adapters/docker/images/archive_layout.h"
 #include "containers/adapters/docker/images/docker_archives.h"
@@ -21,6 +22,7 @@ using core::Errc;
 using core::Result;
 
 constexpr core::Time kInspectTimeout = std::chrono::minutes(1);
+constexpr const char* kUseBuildKit = "DOCKER_BUILDKIT=1";
 
 /// /tmp is often in memory, and too small for an image.
 Result<adapters::File> temporary_file() {
@@ -28,14 +30,15 @@ Result<adapters::File> temporary_file() {
 }
 
 /// Runs docker in the terminal's process group, so that Ctrl-C also stops it.
-Result<void> run_docker(std::vector<std::string> arguments, const std::string& input, int output) {
+Result<void> run_docker(std::vector<std::string> arguments, const std::string& input, int output,
+                        std::vector<std::string> variables = {}) {
   TRY(const adapters::File input_file, temporary_file());
   if (const int error = adapters::write_all_at(input_file.fd(), input, 0); error != 0) {
     return adapters::disk_failure("cannot write", "a temporary file", error);
   }
   arguments.insert(arguments.begin(), "docker");
-  const auto child =
-      adapters::start_program(arguments, {.input = input_file.fd(), .output = output});
+  const auto child = adapters::start_program(
+      arguments, {.input = input_file.fd(), .output = output, .variables = std::move(variables)});
   if (!child) {
     return core::fail(Errc::unavailable, child.error().context,
                       "install Docker's command line on this machine, and set DOCKER_HOST if "
@@ -47,19 +50,37 @@ Result<void> run_docker(std::vector<std::string> arguments, const std::string& i
 }
 
 /// Returns the ID that `docker build` reports. Docker replaces the file, so it needs a directory.
-Result<std::string> build_unnamed(std::vector<std::string> arguments, const std::string& input) {
+Result<std::string> run_build(std::vector<std::string> arguments, const std::string& input,
+                              std::vector<std::string> variables) {
   std::string directory = process_variable("TMPDIR").value_or("/var/tmp") + "/clouduler-XXXXXX";
   if (::mkdtemp(directory.data()) == nullptr) {
     return adapters::disk_failure("cannot create", directory, errno);
   }
   arguments.insert(arguments.begin() + 1, "--iidfile=" + directory + "/id");
-  const auto built = run_docker(std::move(arguments), input, STDERR_FILENO);
+  const auto built = run_docker(std::move(arguments), input, STDERR_FILENO, std::move(variables));
   std::string id;
   std::ifstream(directory + "/id") >> id;
   std::error_code ignored;
   std::filesystem::remove_all(directory, ignored);
   TRY_VOID(built);
   return id;
+}
+
+/// Before version 23, `docker` contains BuildKit's client but uses it only on request. Later
+/// versions need the buildx plugin, and refuse that request without it.
+bool has_buildkit() {
+  adapters::RunOptions options = adapters::tool_options(kInspectTimeout);
+  options.variables.emplace_back(kUseBuildKit);
+  return adapters::program_output({"docker", "build", "--help"}, options).has_value();
+}
+
+/// The image's ID, if the classic builder made it. BuildKit records no version of Docker.
+std::optional<std::string> find_classic_build(const std::string& tag) {
+  const auto id = adapters::program_output(
+      {"docker", "image", "inspect", "--format={{if .DockerVersion}}{{.Id}}{{end}}", "--", tag},
+      adapters::tool_options(kInspectTimeout));
+  if (!id || !id->starts_with("sha256:")) return std::nullopt;
+  return id->substr(0, id->find('\n'));
 }
 
 bool is_remote_context(const std::string& context) {
@@ -86,6 +107,7 @@ std::vector<std::string> build_arguments(const container::compose::BuildSpec& bu
   if (!dockerfile.empty()) arguments.push_back("--file=" + dockerfile);
   if (!build.target.empty()) arguments.push_back("--target=" + build.target);
   if (!build.network.empty()) arguments.push_back("--network=" + build.network);
+  if (!build.platform.empty()) arguments.push_back("--platform=" + build.platform);
   if (build.no_cache) arguments.emplace_back("--no-cache");
   if (build.pull) arguments.emplace_back("--pull");
   for (const auto& [name, value] : build.args) {
@@ -100,16 +122,32 @@ std::vector<std::string> build_arguments(const container::compose::BuildSpec& bu
 }
 
 Result<std::string> build_local_image(const container::compose::BuildSpec& build,
-                                      const std::string& tag,
-                                      const std::string& project_directory) {
+                                      const std::string& tag, const std::string& project_directory,
+                                      bool is_dry_run) {
   const std::string home = process_variable("HOME").value_or("~");
-  std::vector<std::string> arguments = build_arguments(build, tag, project_directory, home);
-  std::string name = tag;
-  if (tag.empty()) {
-    TRY(name, build_unnamed(std::move(arguments), build.dockerfile_inline));
-  } else {
-    TRY_VOID(run_docker(std::move(arguments), build.dockerfile_inline, STDERR_FILENO));
+  const auto run = [&](const std::string& name, std::vector<std::string> variables) {
+    return run_build(build_arguments(build, name, project_directory, home), build.dockerfile_inline,
+                     std::move(variables));
+  };
+  const bool is_builder_chosen = !process_variable("DOCKER_BUILDKIT").value_or("").empty();
+  std::vector<std::string> variables;
+  if (!is_builder_chosen && has_buildkit()) {
+    variables.emplace_back(kUseBuildKit);
+    // BuildKit gives an unchanged source another image ID, which would replace the containers.
+    if (const auto classic = build.no_cache ? std::nullopt : find_classic_build(tag)) {
+      if (run("", {}) == *classic) return *classic;
+      tell("the source of image {} has changed; building it with BuildKit\n", tag);
+    }
   }
+  const auto built = run(is_dry_run ? "" : tag, variables);
+  // The remedy applies only if Docker itself works.
+  if (!built && !is_builder_chosen && variables.empty() && find_local_image(tag)) {
+    return core::fail(built.error().code, built.error().context,
+                      "this Docker has only the classic builder, so install its buildx plugin if "
+                      "the Dockerfile needs BuildKit, as `COPY --chmod` and `RUN --mount` do");
+  }
+  TRY_VOID(built);
+  const std::string& name = is_dry_run ? *built : tag;
   TRY(const auto id, find_local_image(name));
   if (id) return *id;
   return core::fail(Errc::unavailable,

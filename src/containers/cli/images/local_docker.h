@@ -21,11 +21,11 @@ std::vector<std::string> build_arguments(const container::compose::BuildSpec& bu
                                          const std::string& project_directory,
                                          const std::string& home);
 
-/// Builds an image, and returns Docker's ID for it. The output goes to stderr. If `tag` is empty,
-/// the image gets no name.
+/// Builds an image, with BuildKit if Docker has it, and returns Docker's ID for the image. The
+/// output goes to stderr. `tag` names the previous build, and moves unless this is a dry run.
 core::Result<std::string> build_local_image(const container::compose::BuildSpec& build,
                                             const std::string& tag,
-                                            const std::string& project_directory);
+                                            const std::string& project_directory, bool is_dry_run);
 
 /// Docker's ID for the image; none if Docker does not have it.
 core::Result<std::optional<std::string>> find_local_image(const std::string& name);

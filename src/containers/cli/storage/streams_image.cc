@@ -83,7 +83,7 @@ core::Result<void> build_from_files(const ImageFiles& files, const std::string& 
   std::string root = process_variable("TMPDIR").value_or("/var/tmp") + "/clouduler-XXXXXX";
   if (::mkdtemp(root.data()) == nullptr) return adapters::disk_failure("cannot create", root);
   const auto built = copy_image_files(files, root).and_then([&] {
-    return build_local_image({.dockerfile_inline = kStreamDockerfile}, name, root);
+    return build_local_image({.dockerfile_inline = kStreamDockerfile}, name, root, false);
   });
   std::error_code ignored;
   std::filesystem::remove_all(root, ignored);

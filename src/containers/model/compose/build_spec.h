@@ -17,6 +17,7 @@ struct BuildSpec {
   std::string target = {};
   Texts labels = {};
   std::string network = {};
+  std::string platform = {};  // Empty: the builder's own.
   bool no_cache = false;
   bool pull = false;
   bool has_image = false;  // The service also sets `image`, so nodes can pull it instead.

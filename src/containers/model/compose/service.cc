@@ -53,6 +53,17 @@ void settle_image(const Place& place, ServiceDraft& draft) {
   }
 }
 
+void settle_platform(const Place& place, ServiceDraft& draft) {
+  const auto platform = place.find("platform");
+  if (!platform) return;
+  if (!draft.build) {
+    refuse_unsupported(*platform, Severity::warning,
+                       "each node pulls the image for its own platform");
+  } else if (platform->kind() == Kind::text && !platform->node().text.empty()) {
+    draft.build->platform = platform->node().text;
+  }
+}
+
 /// Applies Swarm's defaults if they are selected, and those of a job.
 void settle_defaults(const Place& place, ServiceDraft& draft) {
   ServiceSpec& spec = draft.spec;
@@ -131,6 +142,7 @@ ServiceDraft read_service(const Place& place) {
   if (place.kind() != Kind::map) return draft;
   if (const auto ours = place.find("x-clouduler")) read_map(*ours, kOurKeys, draft);
   settle_image(place, draft);
+  settle_platform(place, draft);
   settle_environment(place, draft);
   settle_targets(draft);
   settle_links(draft);

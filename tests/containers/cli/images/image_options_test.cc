@@ -13,10 +13,12 @@ TEST(BuildArgumentsTest, EveryValueIsOneArgumentAndTheDockerfileIsInTheContext) 
                                             .dockerfile = "prod/Dockerfile",
                                             .args = {{"A", "$(x) y"}},
                                             .target = "last",
+                                            .platform = "linux/arm64",
                                             .no_cache = true};
-  EXPECT_THAT(build_arguments(build, "shop-web", "/p", "/home/ann"),
-              ElementsAre("build", "--tag=shop-web", "--file=/p/-web/prod/Dockerfile",
-                          "--target=last", "--no-cache", "--build-arg=A=$(x) y", "--", "/p/-web"));
+  EXPECT_THAT(
+      build_arguments(build, "shop-web", "/p", "/home/ann"),
+      ElementsAre("build", "--tag=shop-web", "--file=/p/-web/prod/Dockerfile", "--target=last",
+                  "--platform=linux/arm64", "--no-cache", "--build-arg=A=$(x) y", "--", "/p/-web"));
 }
 
 TEST(BuildArgumentsTest, AContextMayBeAUrlOrStartInTheHomeDirectory) {

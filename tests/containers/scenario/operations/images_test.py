@@ -37,18 +37,19 @@ def cluster(tmp_path_factory):
         network.close()
 
 
-def cli(cluster, *words, status=0, stdin=""):
+def cli(cluster, *words, status=0, stdin="", variables=None):
     """Runs a command outside the hosts, with the Docker of node a as the local Docker. Returns all its output."""
-    env = os.environ | {"DOCKER_HOST": f"unix://{cluster.first.host.socket}"}
+    env = os.environ | {"DOCKER_HOST": f"unix://{cluster.first.host.socket}"} | (variables or {})
     done = subprocess.run([str(word) for word in (BINARY, *words, "--api", cluster.first.url)], input=stdin, env=env,
                           capture_output=True, text=True, check=False)
     assert done.returncode == status, done.stdout + done.stderr
     return done.stdout + done.stderr
 
 
-def deploy(cluster, folder, stack, service, *flags, status=0):
+def deploy(cluster, folder, stack, service, *flags, status=0, variables=None):
     (folder / "compose.yaml").write_text(json.dumps({"services": {"web": SLEEPER | service}}))
-    return cli(cluster, "stack", "deploy", "-c", folder / "compose.yaml", stack, "--timeout", PATIENCE_SEC, *flags, status=status)
+    return cli(cluster, "stack", "deploy", "-c", folder / "compose.yaml", stack, "--timeout", PATIENCE_SEC, *flags, status=status,
+               variables=variables)
 
 
 def on(name):
@@ -126,6 +127,48 @@ def test_a_build_is_uploaded_once_and_only_a_changed_build_restarts(cluster, tmp
     assert "service web: `docker build` failed" in deploy(cluster, tmp_path, "built", service, status=1)
     assert "--send-images" in deploy(cluster, tmp_path, "built", {"image": f"{REGISTRY}/local-only"} | on("c"), status=1)
     cluster.remove("built")
+
+
+def find_docker(has_buildkit):
+    """Variables that select a `docker` program with or without BuildKit."""
+    for folder in os.environ["PATH"].split(":"):
+        if program := shutil.which("docker", path=folder):
+            env = os.environ | {"DOCKER_BUILDKIT": "1"}
+            asked = subprocess.run([program, "build", "--help"], env=env, capture_output=True, check=False)
+            if (asked.returncode == 0) == has_buildkit:
+                return {"PATH": f"{folder}:{os.environ['PATH']}"}
+    return pytest.skip(f"this machine has no docker program {'with' if has_buildkit else 'without'} BuildKit")
+
+
+def test_a_build_uses_buildkit_unless_the_classic_builders_image_is_still_current(cluster, tmp_path):
+    docker = find_docker(has_buildkit=True)
+    service = {"build": "."} | on("a")
+    (tmp_path / ".dockerignore").write_text("compose.yaml")
+    (tmp_path / "data").write_text("kit")
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY data /data\n")
+    deploy(cluster, tmp_path, "kit", service, "--detach", variables=docker | {"DOCKER_BUILDKIT": "0"})
+    first = container_of(cluster, "kit")
+    assert "kit.web: unchanged" in deploy(cluster, tmp_path, "kit", service, "--dry-run", variables=docker)
+    assert "uploading" not in deploy(cluster, tmp_path, "kit", service, "--detach", variables=docker)
+    assert container_of(cluster, "kit") == first
+
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY --chmod=750 data /data\nENV A=b\n")
+    deploy(cluster, tmp_path, "kit", service, variables=docker)
+    node, container = container_of(cluster, "kit")
+    assert node.host.docker("exec", container, "stat", "-c", "%a", "/data") == "750"
+    output = deploy(cluster, tmp_path, "kit", service, "--dry-run", variables=docker)
+    assert "kit.web: unchanged" in output and "has changed" not in output
+
+    (tmp_path / "Dockerfile").write_text("FROM scratch\nCOPY data /data\n")
+    deploy(cluster, tmp_path, "kit", service | {"platform": "linux/s390x"}, "--detach", variables=docker)
+    assert node.host.docker("image", "inspect", "--format", "{{.Architecture}}", "kit-web") == "s390x"
+    cluster.remove("kit")
+
+
+def test_a_failure_of_the_classic_builder_names_the_missing_plugin(cluster, tmp_path):
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY --chmod=750 Dockerfile /data\n")
+    docker = find_docker(has_buildkit=False)
+    assert "install its buildx plugin" in deploy(cluster, tmp_path, "old", {"build": "."}, status=1, variables=docker)
 
 
 def build_variant(node, name, text):

@@ -15,6 +15,15 @@ void read_build_args(const Place& place, BuildSpec& build) {
   build.args.merge(given);
 }
 
+void read_build_platforms(const Place& place, BuildSpec& build) {
+  Words platforms;
+  read_leniently(place, [&] { platforms = read_words(place); });
+  if (platforms.size() == 1) build.platform = platforms.front();
+  if (platforms.size() <= 1) return;
+  refuse_unsupported(place, Severity::warning,
+                     "one image is built, for the service's `platform` or else the local Docker's");
+}
+
 constexpr std::string_view kBuildYourself =
     "if the build needs it, build the image yourself, set `image` and remove `build`";
 
@@ -27,6 +36,7 @@ constexpr Key<BuildSpec> kBuildKeys[] = {
     {"target", [](const Place& at, BuildSpec& to) { to.target = read_text(at); }},
     {"labels", [](const Place& at, BuildSpec& to) { to.labels = read_labels(at); }},
     {"network", [](const Place& at, BuildSpec& to) { to.network = read_text(at); }},
+    {"platforms", read_build_platforms},
     {"no_cache", [](const Place& at, BuildSpec& to) { to.no_cache = read_truth(at); }},
     {"pull", [](const Place& at, BuildSpec& to) { to.pull = read_truth(at); }},
     {"additional_contexts", nullptr, Severity::warning, kBuildYourself},
@@ -36,7 +46,6 @@ constexpr Key<BuildSpec> kBuildKeys[] = {
     {"extra_hosts", nullptr, Severity::warning, kBuildYourself},
     {"isolation", nullptr, Severity::warning, ""},
     {"no_cache_filter", nullptr, Severity::warning, ""},
-    {"platforms", nullptr, Severity::warning, "the image is built for the local Docker's platform"},
     {"privileged", nullptr, Severity::warning, kBuildYourself},
     {"provenance", nullptr, Severity::warning, ""},
     {"sbom", nullptr, Severity::warning, ""},

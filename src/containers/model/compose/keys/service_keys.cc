@@ -193,6 +193,7 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
      [](const Place& at, ServiceDraft& to) {
        to.spec.engine.swappiness = static_cast<std::uint32_t>(read_count(at, 100));
      }},
+    {"platform", [](const Place&, ServiceDraft&) {}},  // See settle_platform().
 
     {"label_file", nullptr, Severity::error, "list the labels under `labels`"},
     {"external_links", nullptr, Severity::error, "use an external network"},
@@ -211,7 +212,6 @@ constexpr Key<ServiceDraft> kServiceKeys[] = {
     {"annotations", nullptr, Severity::warning, ""},
     {"attach", nullptr, Severity::warning, ""},
     {"develop", nullptr, Severity::warning, ""},
-    {"platform", nullptr, Severity::warning, "each node pulls the image for its own platform"},
     {"pull_refresh_after", nullptr, Severity::warning, ""},
     {"blkio_config", nullptr, Severity::warning, kTuning},
     {"cpu_count", nullptr, Severity::warning, kTuning},
