@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -42,12 +43,20 @@ class SimImages final : public ports::LocalImages,
     for (const std::string& name : container_images) ids.insert("id-" + name);
     co_return ids;
   }
+  ports::Task<core::Result<void>> tag(std::string id, std::string name) override {
+    if (!machine_.images.contains(id)) co_return core::fail(core::Errc::not_found, "no such image");
+    machine_.images.insert(name);
+    co_return core::Result<void>();
+  }
   ports::Task<core::Result<void>> remove(std::string reference) override {
     machine_.images.erase(reference);
     co_return core::Result<void>();
   }
-  ports::Task<core::Result<std::uint32_t>> disk_percent() override {
-    co_return static_cast<std::uint32_t>(machine_.images.size()) * percent_per_image;
+  ports::Task<core::Result<ports::DockerDisks>> disks() override {
+    const std::uint64_t used =
+        std::min<std::uint64_t>(machine_.images.size() * percent_per_image, 100);
+    const ports::DiskSpace disk{.total_bytes = 100, .free_bytes = 100 - used};
+    co_return ports::DockerDisks{disk, disk};
   }
 
   ports::Task<core::Result<ports::ImageArchivePtr>> create(std::uint64_t size) override {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -45,6 +46,30 @@ class ImageArchives {
   virtual Task<core::Result<ImageArchivePtr>> save(std::string name) = 0;
 };
 
+/// A file system's size. As in df, the figures leave out the space that is reserved for root.
+struct DiskSpace {
+  std::uint64_t total_bytes = 0;
+  std::uint64_t free_bytes = 0;
+  std::uint64_t total_inodes = 0;  // 0: the file system has no fixed number, like Btrfs.
+  std::uint64_t free_inodes = 0;
+
+  /// The larger of the used shares of bytes and inodes, rounded up.
+  std::uint32_t used_percent() const {
+    const auto used = [](std::uint64_t free, std::uint64_t total) {
+      return free >= total ? 0
+                           : 100 - static_cast<std::uint32_t>(100 * static_cast<double>(free) /
+                                                              static_cast<double>(total));
+    };
+    return std::max(used(free_bytes, total_bytes), used(free_inodes, total_inodes));
+  }
+};
+
+/// The file systems on which Docker stores its data. They are often the same one.
+struct DockerDisks {
+  DiskSpace data_root;  // Volumes, logs and the containers' metadata.
+  DiskSpace images;     // Images and the containers' writable layers.
+};
+
 /// The images of this machine's Docker. IDs are Docker's own, and depend on its image store.
 class LocalImages {
  public:
@@ -60,12 +85,15 @@ class LocalImages {
   /// The IDs of the images of all containers, stopped and foreign ones included.
   virtual Task<core::Result<std::set<std::string>>> in_use() = 0;
 
-  /// Removes a tag, a digest or an ID, without force. The image goes with its last reference.
-  /// Succeeds if the reference is absent. conflict: a container uses the image.
+  /// Gives the image `id` the name `REPOSITORY:TAG`. not_found: Docker has no such image.
+  virtual Task<core::Result<void>> tag(std::string id, std::string name) = 0;
+
+  /// Removes a tag, a digest or an ID, without force. The image goes with its last reference,
+  /// and so do the unnamed and unused build steps below it. Succeeds if the reference is absent.
+  /// conflict: a container uses the image.
   virtual Task<core::Result<void>> remove(std::string reference) = 0;
 
-  /// How full the file system of Docker's data root is, rounded up.
-  virtual Task<core::Result<std::uint32_t>> disk_percent() = 0;
+  virtual Task<core::Result<DockerDisks>> disks() = 0;
 };
 
 /// The durable record of the images that this node pulled or received.

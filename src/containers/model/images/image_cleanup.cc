@@ -31,7 +31,11 @@ void record_pull(OwnedImages& owned, const std::string& id, const ImageReference
                  const ImageReferences& after, core::WallMs now_ms) {
   const auto earlier = before.find(id);
   const bool is_new = earlier == before.end();
-  if (!after.contains(id) || (!is_new && !owned.contains(id))) return;
+  if (!after.contains(id)) return;
+  const auto is_sent_name = [](const std::string& name) {
+    return name.starts_with(kSentImagePrefix);
+  };
+  if (!is_new && !owned.contains(id) && std::ranges::none_of(after.at(id), is_sent_name)) return;
   OwnedImage& image = owned[id];
   image.used_ms = now_ms;
   for (const std::string& reference : after.at(id)) {

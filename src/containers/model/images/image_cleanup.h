@@ -34,7 +34,8 @@ using OwnedImages = std::map<std::string, OwnedImage>;
 using ImageReferences = std::map<std::string, Words>;
 
 /// Records a pull that resulted in image `id`, given Docker's images before and after it. An image
-/// that was present before, and is not in `owned`, stays foreign.
+/// that was present before, and is not in `owned`, stays foreign unless it is a sent image. That
+/// one was built on this machine, and becomes removable once it has lost its earlier names.
 void record_pull(OwnedImages& owned, const std::string& id, const ImageReferences& before,
                  const ImageReferences& after, core::WallMs now_ms);
 

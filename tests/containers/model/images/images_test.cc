@@ -20,6 +20,18 @@ TEST(ImageCleanupTest, OnlyAnImageThatAPullAddedIsRecorded) {
   EXPECT_EQ(owned, (OwnedImages{{"2", {{"db:1", "db:2"}, 7}}}));
 }
 
+TEST(ImageCleanupTest, AnImageThatWasBuiltHereIsRemovableOnceItHasOnlyItsSentName) {
+  const std::string sent = sent_image_name("sha256:ab");
+  OwnedImages owned;
+  CleanupInputs inputs{
+      .disk_percent = 100, .present = {{"1", {"shop-web", sent}}}, .needed = {}, .now_ms = 9};
+  record_pull(owned, "1", {{"1", {"shop-web"}}}, inputs.present, 5);
+  const CleanupPolicy policy{.min_age_ms = 1};
+  EXPECT_EQ(plan_image_removal(policy, owned, inputs), std::nullopt);
+  inputs.present["1"] = {sent};
+  EXPECT_EQ(plan_image_removal(policy, owned, inputs), "1");
+}
+
 TEST(ImageCleanupTest, TheLeastRecentlyUsedRemovableImageGoesFirst) {
   CleanupPolicy policy{.threshold_percent = 80, .min_age_ms = 10};
   const OwnedImages owned{{"a", {{"a"}, 3}}, {"b", {{"b"}, 1}}, {"c", {{"c"}, 95}}};

@@ -295,8 +295,28 @@ def test_the_cleanup_removes_only_our_images_that_no_version_needs(cluster, tmp_
     cluster.wait_healthy()
 
 
+def test_the_cleanup_removes_an_image_that_was_built_on_the_node_once_its_tag_has_moved(cluster, tmp_path):
+    node = cluster.first
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY data /data\nENV A=b\n")
+    built, steps = [], []
+    for text in "old", "new":
+        (tmp_path / "data").write_text(text)
+        deploy(cluster, tmp_path, "swept", {"build": "."} | on("a"), "--detach", variables={"DOCKER_BUILDKIT": "0"})
+        image, step = node.host.docker("image", "inspect", "--format", "{{.Id}} {{.Parent}}", "swept-web").split()
+        built.append(image)
+        steps.append(step)
+    cluster.remove("swept")
+    restart_with(node, {"cleanup_threshold": "0%", "cleanup_min_age": "1s"})
+    try:
+        wait_for("the removal", lambda: not has_image(node, built[0]) and not has_image(node, steps[0]), PATIENCE_SEC)
+        assert all(has_image(node, name) for name in (IMAGE, "swept-web", built[1]))
+    finally:
+        restart_with(node, {"cleanup_threshold": "off"})
+    cluster.wait_healthy()
+
+
 def test_a_local_image_fails_over_to_a_node_that_copied_it_from_a_peer(cluster, tmp_path):
-    cluster.first.host.docker("tag", IMAGE, "local-only:1")
+    build_variant(cluster.first, "local-only:1", "local")
     service = {"image": "local-only:1", "pull_policy": "never", "deploy": {"placement": {"constraints": ["node.name != b"]}}}
     deploy(cluster, tmp_path, "local", service, "--send-images", "--detach")
     if cluster.wait_running("local.web.1") != "a":

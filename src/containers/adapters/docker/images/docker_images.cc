@@ -1,8 +1,14 @@
 #include "containers/adapters/docker/images/docker_images.h"
 
+#include <fmt/format.h>
+#include <sys/statvfs.h>
+
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <nlohmann/json.hpp>
+#include <sstream>
 #include <utility>
 
 #include "base/adapters/files/file.h"
@@ -46,17 +52,53 @@ std::vector<std::string> references_of(const nlohmann::json& image) {
   return references;
 }
 
-/// Computes the same figure as df, which leaves out the blocks that are reserved for root.
-Result<std::uint32_t> used_percent(const std::string& path) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(path, error);
-  if (error) return disk_failure("cannot inspect Docker's data root", path, error.value());
-  const std::uint64_t used = space.capacity - space.free;
-  const std::uint64_t total = used + space.available;
-  return static_cast<std::uint32_t>(total == 0 ? 0 : ((used * 100) + total - 1) / total);
+Result<ports::DiskSpace> disk_space_of(const std::string& path) {
+  struct statvfs disk {};
+  if (::statvfs(path.c_str(), &disk) != 0) {
+    return disk_failure("cannot inspect Docker's directory", path);
+  }
+  return ports::DiskSpace{
+      .total_bytes = (disk.f_blocks - disk.f_bfree + disk.f_bavail) * disk.f_frsize,
+      .free_bytes = disk.f_bavail * disk.f_frsize,
+      .total_inodes = disk.f_files,
+      .free_inodes = disk.f_favail};
+}
+
+/// The top-level `root` of containerd's configuration, or its default.
+std::string read_containerd_root(const std::string& config_path) {
+  std::ifstream config(config_path);
+  for (std::string line; std::getline(config, line);) {
+    std::istringstream words(line);
+    std::string key;
+    std::getline(words >> std::ws, key, '=');
+    if (key.starts_with('[')) break;
+    char quote = 0;
+    std::string root;
+    const bool is_root = key.substr(0, key.find_first_of(" \t")) == "root";
+    if (is_root && words >> quote && std::getline(words, root, quote)) return root;
+  }
+  return "/var/lib/containerd";
 }
 
 }  // namespace
+
+std::string find_image_directory(const std::string& info, const std::string& system_root) {
+  const nlohmann::json json = core::json_or_null<nlohmann::json>(info);
+  const nlohmann::json marker = {"driver-type", "io.containerd.snapshotter.v1"};
+  const auto status = json.find("DriverStatus");
+  const bool uses_containerd =
+      status != json.end() && std::find(status->begin(), status->end(), marker) != status->end();
+  // Docker's API does not report containerd's directory. Without the system's containerd, dockerd
+  // starts its own below the data root.
+  std::error_code ignored;
+  if (uses_containerd &&
+      std::filesystem::exists(system_root + "/run/containerd/containerd.sock", ignored)) {
+    std::string root =
+        system_root + read_containerd_root(system_root + "/etc/containerd/config.toml");
+    if (std::filesystem::is_directory(root, ignored)) return root;
+  }
+  return text_in(info, "DockerRootDir");
+}
 
 Task<Result<std::optional<std::string>>> DockerImages::find(std::string name) {
   const auto body = co_await api_.get("/images/" + docker::encoded(name) + "/json");
@@ -84,14 +126,27 @@ Task<Result<std::set<std::string>>> DockerImages::in_use() {
   co_return ids;
 }
 
-Task<Result<void>> DockerImages::remove(std::string reference) {
-  return api_.tell(core::HttpMethod::remove, "/images/" + docker::encoded(reference) + "?noprune=1",
-                   std::string(), 404, kImageRemovalTimeout);
+Task<Result<void>> DockerImages::tag(std::string id, std::string name) {
+  const std::size_t colon = name.rfind(':');
+  const std::string target =
+      fmt::format("/images/{}/tag?repo={}&tag={}", docker::encoded(id),
+                  docker::encoded(name.substr(0, colon)), docker::encoded(name.substr(colon + 1)));
+  return api_.tell(core::HttpMethod::post, target, std::string(), 201, ports::kChangeLimit);
 }
 
-Task<Result<std::uint32_t>> DockerImages::disk_percent() {
+Task<Result<void>> DockerImages::remove(std::string reference) {
+  return api_.tell(core::HttpMethod::remove, "/images/" + docker::encoded(reference), std::string(),
+                   404, kImageRemovalTimeout);
+}
+
+Task<Result<ports::DockerDisks>> DockerImages::disks() {
   CO_TRY(const std::string body, co_await api_.get("/info"));
-  auto work = [root = text_in(body, "DockerRootDir")] { return used_percent(root); };
+  auto work = [body]() -> Result<ports::DockerDisks> {
+    ports::DockerDisks found;
+    TRY(found.data_root, disk_space_of(text_in(body, "DockerRootDir")));
+    TRY(found.images, disk_space_of(find_image_directory(body, "")));
+    return found;
+  };
   co_return co_await disk_.run(std::move(work));
 }
 

@@ -6,6 +6,10 @@
 
 namespace adapters {
 
+/// The directory of Docker's images, given the response to `/info`. It reads containerd's files
+/// below `system_root`, which is empty except in tests.
+std::string find_image_directory(const std::string& info, const std::string& system_root);
+
 /// Lists and removes Docker's images, and has Docker check registry logins.
 class DockerImages final : public ports::LocalImages, public ports::RegistryCheck {
  public:
@@ -14,8 +18,9 @@ class DockerImages final : public ports::LocalImages, public ports::RegistryChec
   ports::Task<core::Result<std::optional<std::string>>> find(std::string name) override;
   ports::Task<core::Result<References>> list() override;
   ports::Task<core::Result<std::set<std::string>>> in_use() override;
+  ports::Task<core::Result<void>> tag(std::string id, std::string name) override;
   ports::Task<core::Result<void>> remove(std::string reference) override;
-  ports::Task<core::Result<std::uint32_t>> disk_percent() override;
+  ports::Task<core::Result<ports::DockerDisks>> disks() override;
   ports::Task<core::Result<void>> verify(ports::RegistryCredentials credentials) override;
 
  private:

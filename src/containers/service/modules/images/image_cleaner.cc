@@ -33,7 +33,8 @@ Task<Result<void>> ImageCleaner::remove_all() {
 
 Task<Result<bool>> ImageCleaner::remove_one() {
   container::CleanupInputs inputs;
-  CO_TRY(inputs.disk_percent, co_await images_.disk_percent());
+  CO_TRY(const ports::DockerDisks disks, co_await images_.disks());
+  inputs.disk_percent = disks.images.used_percent();
   if (inputs.disk_percent <= policy_.threshold_percent) co_return false;
   const std::set<std::string> names = container::images_in_specs(*context_.service.view());
   CO_TRY(inputs.needed, co_await images_.in_use());
