@@ -1,5 +1,6 @@
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/schedule/standby.h"
+#include "containers/model/spec/parts.h"
 #include "tests/containers/sim/container_node_world.h"
 
 // Stories of container nodes whose Docker, or whose storage, fails alone.
@@ -199,6 +200,25 @@ TEST_F(ContainerEngineTest, AFailoverGoesToTheNodeThatCanHaveTheImage) {
   host(has_it).machine().images.insert("good");
   host(2).cut_power();
   EXPECT_TRUE(wait([&] { return runs(has_it); }));
+}
+
+TEST_F(ContainerEngineTest, TheStandbySoonFetchesAPrunedSentImageAgain) {
+  start_all();
+  container::StackSpec stack;
+  container::ServiceSpec& spec = stack.services["writer"];
+  spec.name = "writer";
+  spec.image = "built";
+  spec.image_id = "sha256:" + std::string(64, 'a');
+  const std::string image = container::image_of(spec);
+  for (const auto& one : hosts_) one->machine().registry.insert(image);  // Stands for the peers.
+  propose(container::DeployStack{.name = "shop", .spec = stack, .source = {}, .variables = {}});
+  const auto copies = [&] {
+    return std::ranges::count_if(
+        hosts_, [&](const auto& one) { return one->machine().images.contains(image); });
+  };
+  ASSERT_TRUE(wait([&] { return copies() == 2; }));
+  for (const auto& one : hosts_) one->machine().images.clear();
+  EXPECT_TRUE(world_.run_until([&] { return copies() == 2; }, seconds(20)));
 }
 
 // Q15.

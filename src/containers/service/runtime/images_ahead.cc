@@ -18,19 +18,22 @@ constexpr core::Time kTryAgain = std::chrono::minutes(1);
 
 }  // namespace
 
-/// Of what runs: an image that no other node could fetch is no use here either. And what this node
-/// says that it lacks, so that it does not say so for ever.
+/// The images of the instances for which this node is the standby, and the images that it reports
+/// as lacked, so that the report ends. An image from a registry counts only once its instance runs,
+/// because it may not exist. A sent image also counts on the instance's own node, which is the
+/// standby's source.
 std::set<std::string> ImagesAhead::wanted() const {
   const container::StatePtr view = view_();
   const container::Words lacked = images_.lacked(*view);
   std::set<std::string> images(lacked.begin(), lacked.end());
   for (const auto& [key, row] : view->instances) {
-    const bool runs = row.node != core::NodeId{} && row.seen.state == container::RunState::running;
-    if (!runs || row.node == self_ || key.slot != 1) continue;
+    if (row.node == core::NodeId{} || key.slot != 1) continue;
     const container::ServiceSpec& spec = *find_spec(*view, key);
+    const bool runs_elsewhere = row.seen.state == container::RunState::running && row.node != self_;
     const bool may_pull = image_request(spec).mode != container::PullMode::never;
-    if (!may_pull || standby_of(*view, key, row.node) != self_) continue;
-    images.insert(image_of(spec));
+    if (spec.image_id.empty() && !(runs_elsewhere && may_pull)) continue;
+    if (row.node == self_ || standby_of(*view, key, row.node) == self_)
+      images.insert(image_of(spec));
   }
   return images;
 }
@@ -45,6 +48,9 @@ ports::Task<void> ImagesAhead::run() {
     for (const std::string& image : images) {
       if (again_[image] > ports_.timers.now()) continue;
       const auto done = co_await images_.pull_ahead(image);
+      // No registry has a sent image, so every pass checks that it has not been pruned.
+      const bool is_sent = image.starts_with(container::kSentImagePrefix);
+      if (is_sent && (done || done.error().code == core::Errc::not_found)) continue;
       again_[image] = ports_.timers.now() + (done ? kLookAgain : kTryAgain);
     }
   }

@@ -174,7 +174,7 @@ def test_a_failure_of_the_classic_builder_names_the_missing_plugin(cluster, tmp_
 def build_variant(node, name, text):
     folder = node.dir / "variant"
     folder.mkdir(exist_ok=True)
-    (folder / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT={text}\n")
+    (folder / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT={text}\nLABEL variant=\"\"\n")
     node.host.docker("build", "-q", "-t", name, str(folder))
 
 
@@ -325,6 +325,10 @@ def test_a_local_image_fails_over_to_a_node_that_copied_it_from_a_peer(cluster, 
     name = cluster.first.host.docker("inspect", "--format", "{{.Config.Image}}", container_of(cluster, "local")[1])
     standby = cluster.nodes["c"]
     wait_for("the standby to copy the image", lambda: has_image(standby, name), PATIENCE_SEC)
+    # On node a, the image has a second name, so a prune removes the cluster's name for it.
+    for node in cluster.nodes.values():
+        node.host.docker("image", "prune", "--all", "--force", "--filter", "label=variant")
+    wait_for("the standby to copy the pruned image", lambda: has_image(standby, name), 45)
     cluster.first.power_off()
     try:
         cluster.wait_running("local.web.1", on={"c"}, at=standby)

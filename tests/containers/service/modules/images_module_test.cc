@@ -105,6 +105,12 @@ TEST_F(ImagesModuleTest, AnUploadedImageIsCopiedInChunksFromAnyNodeThatHasIt) {
   EXPECT_THAT(c.log, HasSubstr("from node b"));
 }
 
+TEST_F(ImagesModuleTest, ASentImageThatHasOnlyLostItsNameNeedsNoCopy) {
+  a.machine.images.insert(kId);
+  EXPECT_TRUE(on_a(a.module->pull(kName, false)));
+  EXPECT_TRUE(a.machine.images.contains(kName));
+}
+
 TEST_F(ImagesModuleTest, AMissingSentImageIsNotPulledFromARegistry) {
   a.machine.registry.insert(kName);
   EXPECT_THAT(on_a(a.module->pull(kName, true)).error().context, HasSubstr("no reachable node"));

@@ -54,7 +54,15 @@ Task<Result<void>> ImagesModule::pull(std::string image, bool always) {
     CO_TRY(const bool is_present, co_await ledger_.use(image));
     if (is_present) co_return Result<void>();
   }
-  if (!id.empty()) co_return co_await exchange_.fetch(id);
+  if (!id.empty()) {
+    // `docker image prune -a` removes this name from an image in use that has a second name.
+    const ImageLedger::Download rename = [this, id, image] {
+      return ports_.images->tag(id, image);
+    };
+    const auto renamed = co_await ledger_.add(image, rename);
+    if (renamed) co_return renamed;
+    co_return co_await exchange_.fetch(id);
+  }
   const ImageLedger::Download download = [this, image] {
     return context_.engine.pull(image, true);
   };
