@@ -165,19 +165,17 @@ class RelativeBinds {
     mount.is_uncopied = true;  // A bind mount hides the image's files.
     attach_seed(place, path, mount);
     if (!announced_.insert(path).second) return;
-    const char* fate = "starts empty";
+    // Only the cluster knows whether the volume is new, and the deploy's volume plan reports that.
+    const char* updates = "";
     if (!mount.streamed.empty()) {
-      fate =
-          "is filled once, because the source is large: later changes on either side are not "
-          "copied";
+      updates = ", and the source is too large for a deploy to apply its later changes";
     } else if (mount.upload) {
-      fate =
-          "starts as a copy: writes are not copied back, and a deploy updates only an unmodified "
-          "volume of a stack that was created at format level 9 or later. Add :ro if the "
-          "containers only read it";
+      updates =
+          ", and a deploy updates only an unmodified volume of a stack that was created at format "
+          "level 9 or later. Add :ro if the containers only read it";
     }
-    place.warn(
-        fmt::format("{} becomes the stack's volume {}, which {}", shown_source(path), key, fate));
+    place.warn(fmt::format("{} becomes the stack's volume {}: writes are not copied back{}",
+                           shown_source(path), key, updates));
   }
 
   /// Returns false if the source is not a single file.
