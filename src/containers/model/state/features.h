@@ -47,5 +47,7 @@ inline constexpr auto kOwnStorage = since(10, "storage on the nodes' own disks")
 inline constexpr auto kVolumeBackups = since(10, "a volume backup or quota");
 /// NodeFacts::watchdog_ms.
 inline constexpr auto kWatchdogWait = since(11, "waiting for a node's watchdog");
+/// Read-only directories above compose::kMaxUploadBytes.
+inline constexpr auto kLargeUploads = since(11, "uploading more than 4 MiB of relative binds");
 
 }  // namespace container::feature
