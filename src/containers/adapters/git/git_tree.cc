@@ -16,7 +16,7 @@ namespace {
 // Far beyond any cluster. A repository may come from anybody, and a small one may claim to have
 // billions of files: the same few in each of many folders.
 constexpr std::size_t kMostEntries = 500'000;
-constexpr std::uint64_t kMostFileBytes = 16 << 20;
+constexpr std::uint64_t kMostFileBytes = 128 << 20;  // Above the largest upload.
 constexpr std::uint64_t kMostBytes = 1 << 30;
 constexpr std::size_t kMaxTreePathBytes = 16'384;
 

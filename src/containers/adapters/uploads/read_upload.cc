@@ -33,6 +33,8 @@ bool has_own_attributes(const std::filesystem::path& path) {
 
 class UploadReader {
  public:
+  explicit UploadReader(std::size_t max_bytes) : max_bytes_(max_bytes) {}
+
   /// Finds all entries, and checks the limits.
   core::Result<void> scan(const std::filesystem::path& source) {
     TRY_VOID(add(source, ""));
@@ -59,7 +61,7 @@ class UploadReader {
                             " is a socket, pipe or device: remove it, or mount an "
                             "absolute path of the node instead");
     }
-    std::size_t left = container::compose::kMaxUploadBytes;
+    std::size_t left = max_bytes_;
     for (const auto& [path, entry] : unread_) {
       TRY(auto content, read_file_start(path, left + 1));
       entry->content = std::move(content).value_or("");
@@ -104,15 +106,15 @@ class UploadReader {
   }
 
   core::Result<void> check_limits() const {
-    using container::compose::kMaxUploadBytes;
     using container::compose::kMaxUploadEntries;
-    if (bytes_ <= kMaxUploadBytes && upload_.entries.size() < kMaxUploadEntries) return {};
+    if (bytes_ <= max_bytes_ && upload_.entries.size() < kMaxUploadEntries) return {};
     return core::fail(core::Errc::limit,
                       fmt::format("it has more than {} MiB or {} entries; put the files into the "
-                                  "image or on a drive, or use a named volume",
-                                  kMaxUploadBytes >> 20, kMaxUploadEntries));
+                                  "image with `build`, or on a drive",
+                                  max_bytes_ >> 20, kMaxUploadEntries));
   }
 
+  const std::size_t max_bytes_;
   container::Upload upload_;
   std::vector<std::pair<std::string, container::UploadEntry*>> unread_;
   std::size_t bytes_ = 0;
@@ -122,8 +124,9 @@ class UploadReader {
 
 }  // namespace
 
-core::Result<container::Upload> read_upload(const std::filesystem::path& source) {
-  UploadReader reader;
+core::Result<container::Upload> read_upload(const std::filesystem::path& source,
+                                            std::size_t max_bytes) {
+  UploadReader reader(max_bytes);
   TRY_VOID(reader.scan(source));
   return reader.take();
 }
@@ -154,7 +157,7 @@ SourceSummary summarize_source(const std::filesystem::path& source) {
 }
 
 core::Result<std::string> read_upload_digest(const std::filesystem::path& path) {
-  UploadReader reader;
+  UploadReader reader(container::compose::kMaxUploadBytes);
   const auto scanned = reader.scan(path);
   if (!scanned && scanned.error().code != core::Errc::limit) return tl::unexpected(scanned.error());
   if (!scanned || !reader.is_lossless()) return std::string();

@@ -12,8 +12,9 @@ namespace adapters {
 // Reads the files of a relative bind mount. The calls block, and follow no symbolic link.
 
 /// Reads a file, or a directory with everything in it. Fails with `limit` as soon as the source
-/// exceeds the limits of an upload.
-core::Result<container::Upload> read_upload(const std::filesystem::path& source);
+/// exceeds `max_bytes` or the entries of an upload.
+core::Result<container::Upload> read_upload(const std::filesystem::path& source,
+                                            std::size_t max_bytes);
 
 struct SourceSummary {
   std::string fingerprint;  // Of the names, modes and owners, and the files' sizes and times.

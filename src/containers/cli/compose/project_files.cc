@@ -19,6 +19,8 @@ namespace app {
 namespace {
 
 namespace fs = std::filesystem;
+using container::compose::kMaxReadOnlyUploadBytes;
+using container::compose::kMaxUploadBytes;
 using container::compose::NearbyFile;
 using container::compose::source_text;
 
@@ -104,7 +106,7 @@ core::Result<NearbyFile> ProjectFiles::read_single(const std::string& path) {
   return NearbyFile{.content = std::move(content).value_or(""), .is_executable = is_executable};
 }
 
-core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
+core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path, std::size_t max_bytes) {
   const auto full = locate(path, container::compose::tree_upload_name(path));
   if (!full && full.error().code == core::Errc::not_found) {
     return NearbyFile{.content = core::encoded(container::Upload())};
@@ -112,14 +114,14 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path) {
   if (!full) return tl::unexpected(full.error());
   std::size_t other_bytes = 0;
   for (const auto& [other, size] : tree_bytes_) other_bytes += size;
-  if (other_bytes > container::compose::kMaxUploadBytes) {
+  if (other_bytes > kMaxReadOnlyUploadBytes + kMaxUploadBytes) {
     return core::fail(core::Errc::limit, "the other relative bind mounts exceed the size limit");
   }
-  if (const auto failed = failed_trees_.find(path); failed != failed_trees_.end()) {
+  if (const auto failed = failed_trees_.find({path, max_bytes}); failed != failed_trees_.end()) {
     return tl::unexpected(failed->second);
   }
-  auto tree = adapters::read_upload(*full);
-  if (!tree) failed_trees_.emplace(path, tree.error());
+  auto tree = adapters::read_upload(*full, max_bytes);
+  if (!tree) failed_trees_.emplace(std::pair(path, max_bytes), tree.error());
   TRY(const container::Upload upload, std::move(tree));
   std::size_t files = 0;
   std::size_t bytes = 0;
@@ -167,14 +169,16 @@ core::Result<NearbyFile> ProjectFiles::read(const std::string& name) {
         source.is_streamed ? read_fingerprint(source.path) : read_mode(source.path));
     return uploads_[name] = std::move(note);
   }
-  TRY(NearbyFile file, source.is_tree ? read_tree(source.path) : read_single(source.path));
-  if (!source.is_tree) {
+  const bool is_tree = source.is_tree || source.is_large_tree;
+  const std::size_t max_bytes = source.is_large_tree ? kMaxReadOnlyUploadBytes : kMaxUploadBytes;
+  TRY(NearbyFile file, is_tree ? read_tree(source.path, max_bytes) : read_single(source.path));
+  if (!is_tree) {
     listing_.push_back(fmt::format("{} ({} bytes)", source_text(source.path), file.content.size()));
   }
   if (const auto link = links_.find(source.path); link != links_.end()) {
     listing_.back() += " from " + link->second;
   }
-  uploads_[name] = file;
+  uploads_[is_tree ? container::compose::tree_upload_name(source.path) : name] = file;
   return file;
 }
 

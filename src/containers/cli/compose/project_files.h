@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/core/result.h"
@@ -52,7 +53,8 @@ class ProjectFiles {
   core::Result<std::filesystem::path> locate(const std::string& path, const std::string& name);
   core::Result<container::compose::NearbyFile> read_single(const std::string& path);
   core::Result<container::compose::NearbyFile> read_mode(const std::string& path);
-  core::Result<container::compose::NearbyFile> read_tree(const std::string& path);
+  core::Result<container::compose::NearbyFile> read_tree(const std::string& path,
+                                                         std::size_t max_bytes);
   core::Result<container::compose::NearbyFile> read_fingerprint(const std::string& path);
 
   std::filesystem::path directory_;  // Absolute, without symbolic links.
@@ -65,8 +67,9 @@ class ProjectFiles {
   std::vector<std::string> listing_;
   std::set<std::string> outside_;
   std::map<std::string, std::string> links_;  // Targets outside the project, by project path.
-  std::map<std::string, core::Error> failed_trees_;  // Each directory is scanned only once.
-  std::map<std::string, std::size_t> tree_bytes_;    // By project path.
+  std::map<std::pair<std::string, std::size_t>, core::Error>
+      failed_trees_;                               // By project path and limit, to scan only once.
+  std::map<std::string, std::size_t> tree_bytes_;  // By project path.
 };
 
 }  // namespace app

@@ -8,14 +8,12 @@
 #include "base/cli/server/take_port.h"
 #include "base/drivers/http/json_answer.h"
 #include "containers/service/api/api_routes.h"
+#include "containers/service/api/asked.h"
 
 namespace app {
 namespace {
 
 constexpr const char* kThisMachine = "127.0.0.1";
-
-/// A compose file, 1 MiB of single files and 4 MiB of directories, with a third added by base64.
-constexpr std::uint64_t kMostBody = 10 << 20;
 
 core::HttpResponse closed() {
   auto response = drivers::error_answer(503, "unavailable", "the node is starting");
@@ -60,7 +58,7 @@ core::Result<void> ApiDoor::listen() {
 
 core::Result<std::uint16_t> ApiDoor::take(const std::string& host, std::uint16_t port) {
   adapters::HttpLimits limits;
-  limits.max_body = kMostBody;
+  limits.max_body = drivers::kMaxDeployBodyBytes;
   ports::HttpHandler* local = &local_gate_;
   if (config_.loopback == LoopbackAccess::docker_users) local = &local_users_;
   return take_port([&] {

@@ -16,9 +16,11 @@ constexpr std::size_t kMostPath = 4'096;         // Bytes, as on every node.
 constexpr std::size_t kMostMessages = 100;       // Errors, and as many warnings.
 constexpr std::size_t kMostPorts = 1'000;  // Published by a stack; each is a rule of the node's.
 
-/// Of all relative bind mounts that are directories or writable. A node holds them in memory
-/// during a deploy.
+/// Of the writable relative bind mounts and the read-only directories that fit beside them. Larger
+/// writable sources are streamed.
 constexpr std::size_t kMaxUploadBytes = 4 << 20;
+/// Of all read-only directories. A node holds several copies of them in memory during a deploy.
+constexpr std::size_t kMaxReadOnlyUploadBytes = 48 << 20;
 constexpr std::size_t kMaxUploadEntries = 10'000;  // Of one such mount; a node creates each.
 constexpr std::size_t kMaxComposeFiles = 100;      // Further compose and env files that are read.
 // These bound the work of `volumes_from`, whose chains multiply mounts.

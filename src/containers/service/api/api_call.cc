@@ -19,8 +19,9 @@ ports::Task<ApiMoment> capture_moment(const ContainerService& service,
 
 }  // namespace
 
-core::Result<bool> ApiCall::parse_change() {
-  TRY(body, body_object(exchange.request().body));
+core::Result<bool> ApiCall::parse_change(bool is_deploy) {
+  TRY(body,
+      body_object(exchange.request().body, is_deploy ? kMaxDeployBodyBytes : kMaxApiBodyBytes));
   TRY(const bool is_dry, flag_in(body, "dry_run", false));
   body.erase("dry_run");
   return is_dry;

@@ -52,7 +52,8 @@ struct ApiCall {
   ApiJson diagnostics = ApiJson::array();
 
   /// Parses the request's JSON object into `body`. Removes the field `dry_run` and returns it.
-  core::Result<bool> parse_change();
+  /// A deploy may have a larger body.
+  core::Result<bool> parse_change(bool is_deploy = false);
 
   /// Returns the node's view and status. Await it on any thread.
   ports::Task<ApiMoment> moment() const;

@@ -32,9 +32,9 @@ bool is_text_list(const ApiJson& json) {
                                         [](const ApiJson& item) { return item.is_string(); });
 }
 
-core::Result<ApiJson> body_object(const std::string& body) {
+core::Result<ApiJson> body_object(const std::string& body, std::size_t max_bytes) {
   if (body.empty()) return ApiJson::object();
-  return core::read_json_body(body);
+  return core::read_json_body(body, max_bytes);
 }
 
 core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,

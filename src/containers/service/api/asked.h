@@ -6,6 +6,7 @@
 
 #include "base/core/result.h"
 #include "base/log/verdict.h"
+#include "containers/model/compose/limits.h"
 #include "containers/service/api/json/view_json.h"
 
 namespace drivers {
@@ -20,8 +21,15 @@ core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback
 
 bool is_text_list(const ApiJson& json);
 
+/// A compose file, 1 MiB of single files and 4 MiB of binds, with a third added by base64.
+inline constexpr std::size_t kMaxApiBodyBytes = 10 << 20;
+/// A deploy can also have read-only directories.
+inline constexpr std::size_t kMaxDeployBodyBytes =
+    kMaxApiBodyBytes + container::compose::kMaxReadOnlyUploadBytes / 3 * 4;
+
 /// A request's JSON object; an empty body counts as `{}`. invalid: it is something else.
-core::Result<ApiJson> body_object(const std::string& body);
+core::Result<ApiJson> body_object(const std::string& body,
+                                  std::size_t max_bytes = kMaxApiBodyBytes);
 
 /// A number in a query; none if it is absent. invalid: it is not a number from 0 to `most`.
 core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,

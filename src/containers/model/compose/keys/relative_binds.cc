@@ -72,10 +72,14 @@ class RelativeBinds {
 
   core::Result<Source> read_source(const Place& place, const std::string& path) {
     if (const auto known = sources_.find(path); known != sources_.end()) return known->second;
-    TRY(const NearbyFile file, place.reading().files(tree_upload_name(path)));
-    TRY(Upload upload, decode_upload(file.content));
+    auto file = place.reading().files(tree_upload_name(path));
+    if (!file && file.error().code == core::Errc::limit && !is_written(path)) {
+      file = place.reading().files(large_tree_name(path));
+    }
+    TRY_VOID(file);
+    TRY(Upload upload, decode_upload(file->content));
     Source& source = sources_[path];
-    if (!upload.entries.empty()) source = {std::move(upload), file.content.size()};
+    if (!upload.entries.empty()) source = {std::move(upload), file->content.size()};
     return source;
   }
 
@@ -83,17 +87,22 @@ class RelativeBinds {
     place.refuse(fmt::format("cannot upload {} with the stack: {}", shown_source(path), why));
   }
 
-  /// Without the upload store every mount has its own copy, so every mount counts.
+  /// Nodes hash and unpack the upload for each mount, so every mount counts.
   void attach(const Place& place, const std::string& path, const Source& source, Mount& mount) {
-    bytes_ += source.bytes;
-    if (source.bytes == 0 || bytes_ <= kMaxUploadBytes) {
+    const bool is_read_only = !is_written(path);
+    // A large directory leaves the smaller limit to writable sources, which are streamed otherwise.
+    const bool is_large = is_read_only && bytes_ + source.bytes > kMaxUploadBytes;
+    (is_large ? large_bytes_ : bytes_) += source.bytes;
+    const std::size_t limit = is_read_only ? kMaxReadOnlyUploadBytes : kMaxUploadBytes;
+    if (source.bytes == 0 || bytes_ + (is_read_only ? large_bytes_ : 0) <= limit) {
       mount.upload = source.upload;
       return;
     }
-    reject(place, path,
-           fmt::format("the relative bind mounts exceed {} MiB in total; put the files into the "
-                       "image or on a drive",
-                       kMaxUploadBytes >> 20));
+    reject(
+        place, path,
+        fmt::format("the {} exceed {} MiB in total, counting each mount; put the files into the "
+                    "image with `build`, or on a drive",
+                    is_read_only ? "read-only directories" : "relative bind mounts", limit >> 20));
   }
 
   /// Returns a written source that contains `path`, or that a read-only `path` contains.
@@ -243,6 +252,7 @@ class RelativeBinds {
   Texts streamed_;                             // Fingerprints by source.
   std::map<std::string, Source> sources_;
   std::size_t bytes_ = 0;
+  std::size_t large_bytes_ = 0;  // Of the read-only mounts that are not in `bytes_`.
 };
 
 }  // namespace

@@ -18,6 +18,7 @@ struct NameForm {
 
 constexpr NameForm kOutsideForm{".clouduler/outside/", ".file"};
 constexpr NameForm kTreeForm{".clouduler/uploads/", ".upload"};
+constexpr NameForm kLargeTreeForm{".clouduler/large/", ".upload"};
 constexpr NameForm kModeForm{".clouduler/modes/", ".mode"};
 constexpr NameForm kConfigModeForm{".clouduler/config-modes/", ".mode"};
 constexpr NameForm kStreamedForm{".clouduler/streamed/", ".fingerprint"};
@@ -76,6 +77,10 @@ std::string tree_upload_name(const std::string& path) {
   return name_in_form(kTreeForm, path);
 }
 
+std::string large_tree_name(const std::string& path) {
+  return name_in_form(kLargeTreeForm, path);
+}
+
 std::string mode_upload_name(const std::string& path) {
   return name_in_form(kModeForm, path);
 }
@@ -97,6 +102,9 @@ UploadName read_upload_name(const std::string& name) {
   }
   if (const auto path = path_in_form(kConfigModeForm, name)) {
     return {.path = project_path("", *path), .is_config_mode = true};
+  }
+  if (const auto path = path_in_form(kLargeTreeForm, name)) {
+    return {.path = project_path("", *path), .is_large_tree = true};
   }
   if (const auto path = path_in_form(kTreeForm, name)) return {project_path("", *path), true};
   return {project_path("", path_in_form(kOutsideForm, name).value_or(name)), false};

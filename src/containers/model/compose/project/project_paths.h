@@ -27,6 +27,10 @@ std::string file_upload_name(const std::string& path);
 /// if the source does not exist.
 std::string tree_upload_name(const std::string& path);
 
+/// Asks the command line to read the tree_upload_name() with the limit for read-only directories.
+/// No request or stored input has this name.
+std::string large_tree_name(const std::string& path);
+
 /// The upload name of a read-only bind's mode. It exists only for a file that other users cannot
 /// read, and contains `MODE UID GID`, such as `600 1000 1000`. If it is empty, the file is
 /// encrypted like a private one, but mounted like any other.
@@ -45,6 +49,7 @@ struct UploadName {
   bool is_mode = false;
   bool is_streamed = false;
   bool is_config_mode = false;
+  bool is_large_tree = false;
 };
 
 /// Reverses the functions above.

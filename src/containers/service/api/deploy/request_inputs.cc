@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "base/core/encoding/base64.h"
+#include "base/core/encoding/codec.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/compose/limits.h"
 #include "containers/model/compose/project/project_paths.h"
 
 namespace drivers {
@@ -44,11 +46,12 @@ core::Result<void> add_request_variables(const ApiJson& asked, bool may_unset,
 
 core::Result<void> add_request_files(const ApiJson& asked,
                                      std::map<std::string, NearbyFile>& files) {
-  const ApiJson given = asked.value("files", ApiJson::object());
-  if (!given.is_object()) return fail(Errc::invalid, "'files' must be an object");
-  for (const auto& [path, file] : given.items()) {
+  const auto given = asked.find("files");
+  if (given == asked.end()) return {};
+  if (!given->is_object()) return fail(Errc::invalid, "'files' must be an object");
+  for (const auto& [path, file] : given->items()) {
     const bool is_sound = file.is_object() && file.contains("base64") && file["base64"].is_string();
-    auto content = is_sound ? core::decode_base64(file["base64"].get<std::string>())
+    auto content = is_sound ? core::decode_base64(file["base64"].get_ref<const std::string&>())
                             : std::optional<std::string>();
     if (!content) {
       return fail(Errc::invalid, fmt::format("the file '{}' must be {{\"base64\": ...}}", path));
@@ -175,6 +178,22 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
   if (location->empty()) location.reset();
   encode_settings(inputs.settings, variables);
   return inputs;
+}
+
+core::Result<void> check_upload_size(const container::State& state,
+                                     const container::StackSpec& spec) {
+  if (state.cluster.supports(container::feature::kLargeUploads)) return {};
+  std::size_t bytes = 0;
+  for (const auto& [name, service] : spec.services) {
+    for (const container::Mount& mount : service.mounts) {
+      if (!mount.upload) continue;
+      const bool is_private_file =
+          mount.kind == container::MountKind::directory && mount.upload->entries.size() == 1;
+      if (!is_private_file) bytes += core::encoded(*mount.upload).size();
+    }
+  }
+  if (bytes <= container::compose::kMaxUploadBytes) return {};
+  return state.cluster.require(container::feature::kLargeUploads);
 }
 
 }  // namespace drivers

@@ -23,4 +23,8 @@ core::Result<RequestInputs> read_request_inputs(const container::State& state,
                                                 const std::string& stack, const ApiJson& asked,
                                                 const container::SecretBox& secrets);
 
+/// Refuses uploads that nodes of an earlier format level could not deploy again or restore.
+core::Result<void> check_upload_size(const container::State& state,
+                                     const container::StackSpec& spec);
+
 }  // namespace drivers
