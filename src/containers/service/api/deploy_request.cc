@@ -334,6 +334,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   }
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
+  TRY_VOID(check_upload_size(state, parsed.spec));
   TRY_VOID(choose_compose_defaults(state, stack, asked, parsed, inputs.warnings));
   if (parsed.spec.has_compose_defaults && !parsed.spec.is_swarm) {
     apply_compose_defaults(read_file, parsed);

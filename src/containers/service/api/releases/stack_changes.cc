@@ -370,7 +370,7 @@ ApiTask propose_rollback(const ApiCall& call, RollbackRequest request, bool is_d
 }  // namespace
 
 core::Result<ApiTask> deploy_stack(ApiCall& call) {
-  TRY(const bool is_dry, call.parse_change());
+  TRY(const bool is_dry, call.parse_change(true));
   return run_deploy(call, is_dry);
 }
 
