@@ -1,6 +1,7 @@
 #include "containers/cli/releases/deploy_binds.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <chrono>
@@ -49,6 +50,22 @@ bool has_source_action(const ApiJson& outcome, const char* action) {
 }
 
 }  // namespace
+
+FlagSpec update_owners_flag() {
+  return {"update-owners", "", "",
+          "Also apply the sources of binds whose only change is that they now belong to the "
+          "compose file's owner"};
+}
+
+core::Result<void> add_project_owner(const Flags& flags, const std::string& compose_file,
+                                     ApiJson& request) {
+  TRY(const bool updates, flags.on("update-owners"));
+  struct stat status {};
+  if (!updates && compose_file != "-" && ::stat(compose_file.c_str(), &status) == 0) {
+    request["project_owner"] = fmt::format("{}:{}", status.st_uid, status.st_gid);
+  }
+  return {};
+}
 
 DeployBinds::DeployBinds(const std::string& stack, const Flags& flags,
                          const container::StackSpec& spec,

@@ -11,6 +11,12 @@
 
 namespace app {
 
+FlagSpec update_owners_flag();
+
+/// Adds the owner of the compose file to a deploy request, unless update_owners_flag() is set.
+core::Result<void> add_project_owner(const Flags& flags, const std::string& compose_file,
+                                     ApiJson& request);
+
 /// What `stack deploy` does for the writable relative binds of its stack.
 class DeployBinds {
  public:

@@ -41,7 +41,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
     "executable?:bool}}, keep_inputs?:bool, merged_by_default?:bool, pull_wait?:str, "
     "cluster_network?:bool, ingress_ports?:[str], image_ids?:{*:str}, replicas?:{*:uint}, "
     "stopped_services?:[str], follows_sources?:bool, compose_defaults?:bool, "
-    "images?:{*:str}, pull?:bool, "
+    "images?:{*:str}, pull?:bool, project_owner?:str, "
     "dry_run?:bool, resolve_images?:bool, unbuilt?:[str], new_volumes?:[str], "
     "adopt_volumes?:[str], allow_foreign_writers?:[str], stopped?:bool, "
     "stop_if_volumes_missing?:bool, saved_volumes?:{volumes:[SavedVolume], aliases?:{*:str}, "
