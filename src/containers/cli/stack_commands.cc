@@ -253,6 +253,7 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOp
   TRY(deploying.body, read_stack(project, deploying.told));
   deploying.body.update(volume_choice_fields(flags));
   TRY_VOID(add_compose_defaults(flags, deploying.wish.nodes, deploying.body));
+  TRY_VOID(add_project_owner(flags, project.file, deploying.body));
   if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
   deploying.binds =
       DeployBinds(deploying.name, flags, project.parsed.spec, project.files.streamed());
@@ -361,6 +362,7 @@ CommandSpec stack_rm_command() {
 std::vector<FlagSpec> deploy_flags() {
   std::vector<FlagSpec> flags = compose_flags();
   flags.push_back(allow_outside_flag());
+  flags.push_back(update_owners_flag());
   flags.push_back({"compose-defaults", "", "",
                    "Give a stack from an earlier release the docker compose defaults that new "
                    "stacks have; later deploys keep them"});

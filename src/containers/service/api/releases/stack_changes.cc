@@ -20,6 +20,7 @@
 #include "containers/model/uploads/upload_refs.h"
 #include "containers/model/volumes/volume_placement.h"
 #include "containers/service/api/asked.h"
+#include "containers/service/api/deploy/deployed_owners.h"
 #include "containers/service/api/deploy/volume_planning.h"
 #include "containers/service/api/deploy_request.h"
 #include "containers/service/api/releases/image_pins.h"
@@ -293,8 +294,10 @@ ports::Task<core::Result<DeployRequest>> parse_deploy(ApiCall& call, container::
 ApiTask run_deploy(ApiCall& call, bool is_dry) {
   co_await await_registration(call);
   CO_TRY(container::StatePtr base, co_await view_for_deploy(call));
+  CO_TRY(const Words owners, co_await keep_deployed_owners(call));
   auto parsing = parse_deploy(call, std::move(base));
   CO_TRY(DeployRequest requested, co_await ports::run_on(call.options.worker, std::move(parsing)));
+  requested.warnings.insert(requested.warnings.end(), owners.begin(), owners.end());
   CO_TRY(const auto pull_wait, pull_wait_in(call.body));
   encrypt_environments(call, requested.command);
   if (is_dry) co_return co_await preview_deploy(call, std::move(requested));
