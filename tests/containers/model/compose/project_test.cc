@@ -155,8 +155,26 @@ TEST(ComposeProjectTest, AnUploadCannotLeadOutOfItsDirectoryOrExceedTheLimit) {
   through_link.entries["link"] = {.kind = UploadEntry::Kind::symlink, .content = "/etc"};
   EXPECT_THAT(messages(core::encoded(through_link)), HasSubstr("invalid entry"));
   EXPECT_THAT(messages("text"), HasSubstr("malformed"));
-  EXPECT_THAT(messages(directory_with("f", std::string(kMaxUploadBytes, 'x'))),
-              HasSubstr("exceed 4 MiB"));
+  EXPECT_THAT(messages(directory_with("f", std::string(kMaxReadOnlyUploadBytes, 'x'))),
+              HasSubstr("exceed 48 MiB"));
+}
+
+TEST(ComposeProjectTest, ALargeReadOnlyDirectoryDoesNotForceASmallWrittenSourceToBeStreamed) {
+  const ParsedStack parsed =
+      parse("services: {a: {image: x, volumes: ['./site:/s:ro', './conf:/c']}}",
+            {{tree_upload_name("site"), directory_with("f", std::string(kMaxUploadBytes, 'x'))},
+             {tree_upload_name("conf"), directory_with("f")},
+             {streamed_upload_name("conf"), "1f"}});
+  ASSERT_FALSE(parsed.has_errors()) << messages_of(parsed);
+  for (const Mount& mount : parsed.spec.services.at("a").mounts) EXPECT_TRUE(mount.upload);
+}
+
+TEST(ComposeProjectTest, ABuildIsForThePlatformOfItsService) {
+  const ParsedStack parsed = parse(
+      "services: {a: {build: ., platform: linux/arm64}, b: {build: {platforms: [linux/386]}}}");
+  EXPECT_EQ(messages_of(parsed), "");
+  EXPECT_EQ(parsed.builds.at("a").platform, "linux/arm64");
+  EXPECT_EQ(parsed.builds.at("b").platform, "linux/386");
 }
 
 TEST(ComposeProjectTest, SwarmDefaultsApplyOnlyWhenSelected) {

@@ -183,7 +183,11 @@ def test_check_warns_of_outside_sources_and_links_and_rejects_large_directories(
     for volume in ("./link:/x:ro", "./link/x:/x:ro", "./link:/x"):
         assert "needs --allow-outside" in check(volume)
         assert "--allow-outside" not in check(volume, "--allow-outside")
-    assert "more than 4 MiB" in check("./big:/x:ro", status=1)
+    check("./big:/x:ro")
+    os.mkfifo(project / "big/pipe")
+    check("./big:/x")
+    os.truncate(project / "big/file", 49 << 20)
+    assert "more than 48 MiB or 10000 entries; put the files into the image" in check("./big:/x:ro", status=1)
 
 
 @pytest.fixture(scope="module")

@@ -24,14 +24,14 @@ KEY = "the-private-key"
 PAGE = b"a-page-of-the-site"
 
 
-def write_site(folder):
+def write_site(folder, size=1 << 20):
     """Gives the site new content, and returns its hash."""
     (folder / "html").mkdir(parents=True, exist_ok=True)
     (folder / "compose.yaml").write_text(SITE)
     (folder / "tls.key").write_text(KEY)
     (folder / "tls.key").chmod(0o600)
     os.chown(folder / "tls.key", 70, 71)
-    content = PAGE + os.urandom(1 << 20)
+    content = PAGE + os.urandom(size)
     (folder / "html/index").write_bytes(content)
     return hashlib.sha256(content).hexdigest()
 
@@ -68,7 +68,7 @@ def test_uploads_outlive_a_key_rotation_a_lost_majority_and_a_lost_cluster(docke
     first = write_site(folder)
     cli(a, *deploy)
     wait_for_site(cluster, first)
-    second = write_site(folder)
+    second = write_site(folder, 20 << 20)
     cli(b, *deploy)
     running = wait_for_site(cluster, second)
     site = b.get("/v1/stacks/site")

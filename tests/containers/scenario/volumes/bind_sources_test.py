@@ -92,6 +92,29 @@ def test_an_unmodified_bind_follows_its_source_and_a_modified_one_names_the_comm
     cluster.remove(project.stack)
 
 
+def test_another_users_checkout_restarts_nothing_and_only_a_new_volume_is_reported_as_empty(cluster, tmp_path):
+    project = Project(cluster, tmp_path, "owners")
+    project.define("./postgres:/data", "./init:/init", "./conf:/conf:ro", "./key:/key:ro", script="stat -c %u /init/a /conf/a /key")
+    project.write({"init/a": "a", "conf/a": "a", "key": "a"})
+    (tmp_path / "key").chmod(0o600)
+    project.run(["chown", "-R", "1000:1000", "."])
+    assert "(./postgres): new and empty" in project.deploy()
+    epoch = project.instance()["epoch"]
+    assert "empty" not in project.deploy()
+
+    project.run(["chown", "-R", "1001:1001", "."])
+    assert "owners.app: unchanged" in project.deploy("--dry-run")
+    assert "keeps the deployed owners of ./conf, ./init, ./key" in project.deploy()
+    assert project.instance()["epoch"] == epoch
+
+    os.chown(tmp_path / "key", 70, 70)
+    project.deploy()
+    assert project.inside("cat /seen") == ["1000", "1000", "70"]
+    project.deploy("--update-owners")
+    assert project.inside("cat /seen") == ["1001", "1001", "70"]
+    cluster.remove(project.stack)
+
+
 @pytest.mark.parametrize("drive", ["", pytest.param("shared", marks=pytest.mark.long)])
 def test_large_sources_are_sent_once_before_the_first_container(cluster, tmp_path, drive):
     project = Project(cluster, tmp_path, f"large{drive}", drive)
