@@ -343,6 +343,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   }
   auto parsed = container::compose::parse_compose(source, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
+  TRY_VOID(check_upload_size(state, parsed.spec));
   TRY_VOID(choose_compose_defaults(state, stack, asked, parsed, inputs.warnings));
   const std::string folder = inputs.settings.volumes.value_or("");
   TRY_VOID(choose_failover_defaults(state, stack, asked, folder, parsed, inputs.warnings));

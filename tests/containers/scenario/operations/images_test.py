@@ -37,18 +37,19 @@ def cluster(tmp_path_factory):
         network.close()
 
 
-def cli(cluster, *words, status=0, stdin=""):
+def cli(cluster, *words, status=0, stdin="", variables=None):
     """Runs a command outside the hosts, with the Docker of node a as the local Docker. Returns all its output."""
-    env = os.environ | {"DOCKER_HOST": f"unix://{cluster.first.host.socket}"}
+    env = os.environ | {"DOCKER_HOST": f"unix://{cluster.first.host.socket}"} | (variables or {})
     done = subprocess.run([str(word) for word in (BINARY, *words, "--api", cluster.first.url)], input=stdin, env=env,
                           capture_output=True, text=True, check=False)
     assert done.returncode == status, done.stdout + done.stderr
     return done.stdout + done.stderr
 
 
-def deploy(cluster, folder, stack, service, *flags, status=0):
+def deploy(cluster, folder, stack, service, *flags, status=0, variables=None):
     (folder / "compose.yaml").write_text(json.dumps({"services": {"web": SLEEPER | service}}))
-    return cli(cluster, "stack", "deploy", "-c", folder / "compose.yaml", stack, "--timeout", PATIENCE_SEC, *flags, status=status)
+    return cli(cluster, "stack", "deploy", "-c", folder / "compose.yaml", stack, "--timeout", PATIENCE_SEC, *flags, status=status,
+               variables=variables)
 
 
 def on(name):
@@ -128,10 +129,52 @@ def test_a_build_is_uploaded_once_and_only_a_changed_build_restarts(cluster, tmp
     cluster.remove("built")
 
 
+def find_docker(has_buildkit):
+    """Variables that select a `docker` program with or without BuildKit."""
+    for folder in os.environ["PATH"].split(":"):
+        if program := shutil.which("docker", path=folder):
+            env = os.environ | {"DOCKER_BUILDKIT": "1"}
+            asked = subprocess.run([program, "build", "--help"], env=env, capture_output=True, check=False)
+            if (asked.returncode == 0) == has_buildkit:
+                return {"PATH": f"{folder}:{os.environ['PATH']}"}
+    return pytest.skip(f"this machine has no docker program {'with' if has_buildkit else 'without'} BuildKit")
+
+
+def test_a_build_uses_buildkit_unless_the_classic_builders_image_is_still_current(cluster, tmp_path):
+    docker = find_docker(has_buildkit=True)
+    service = {"build": "."} | on("a")
+    (tmp_path / ".dockerignore").write_text("compose.yaml")
+    (tmp_path / "data").write_text("kit")
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY data /data\n")
+    deploy(cluster, tmp_path, "kit", service, "--detach", variables=docker | {"DOCKER_BUILDKIT": "0"})
+    first = container_of(cluster, "kit")
+    assert "kit.web: unchanged" in deploy(cluster, tmp_path, "kit", service, "--dry-run", variables=docker)
+    assert "uploading" not in deploy(cluster, tmp_path, "kit", service, "--detach", variables=docker)
+    assert container_of(cluster, "kit") == first
+
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY --chmod=750 data /data\nENV A=b\n")
+    deploy(cluster, tmp_path, "kit", service, variables=docker)
+    node, container = container_of(cluster, "kit")
+    assert node.host.docker("exec", container, "stat", "-c", "%a", "/data") == "750"
+    output = deploy(cluster, tmp_path, "kit", service, "--dry-run", variables=docker)
+    assert "kit.web: unchanged" in output and "has changed" not in output
+
+    (tmp_path / "Dockerfile").write_text("FROM scratch\nCOPY data /data\n")
+    deploy(cluster, tmp_path, "kit", service | {"platform": "linux/s390x"}, "--detach", variables=docker)
+    assert node.host.docker("image", "inspect", "--format", "{{.Architecture}}", "kit-web") == "s390x"
+    cluster.remove("kit")
+
+
+def test_a_failure_of_the_classic_builder_names_the_missing_plugin(cluster, tmp_path):
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY --chmod=750 Dockerfile /data\n")
+    docker = find_docker(has_buildkit=False)
+    assert "install its buildx plugin" in deploy(cluster, tmp_path, "old", {"build": "."}, status=1, variables=docker)
+
+
 def build_variant(node, name, text):
     folder = node.dir / "variant"
     folder.mkdir(exist_ok=True)
-    (folder / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT={text}\n")
+    (folder / "Dockerfile").write_text(f"FROM {IMAGE}\nENV TEXT={text}\nLABEL variant=\"\"\n")
     node.host.docker("build", "-q", "-t", name, str(folder))
 
 
@@ -252,8 +295,28 @@ def test_the_cleanup_removes_only_our_images_that_no_version_needs(cluster, tmp_
     cluster.wait_healthy()
 
 
+def test_the_cleanup_removes_an_image_that_was_built_on_the_node_once_its_tag_has_moved(cluster, tmp_path):
+    node = cluster.first
+    (tmp_path / "Dockerfile").write_text(f"FROM {IMAGE}\nCOPY data /data\nENV A=b\n")
+    built, steps = [], []
+    for text in "old", "new":
+        (tmp_path / "data").write_text(text)
+        deploy(cluster, tmp_path, "swept", {"build": "."} | on("a"), "--detach", variables={"DOCKER_BUILDKIT": "0"})
+        image, step = node.host.docker("image", "inspect", "--format", "{{.Id}} {{.Parent}}", "swept-web").split()
+        built.append(image)
+        steps.append(step)
+    cluster.remove("swept")
+    restart_with(node, {"cleanup_threshold": "0%", "cleanup_min_age": "1s"})
+    try:
+        wait_for("the removal", lambda: not has_image(node, built[0]) and not has_image(node, steps[0]), PATIENCE_SEC)
+        assert all(has_image(node, name) for name in (IMAGE, "swept-web", built[1]))
+    finally:
+        restart_with(node, {"cleanup_threshold": "off"})
+    cluster.wait_healthy()
+
+
 def test_a_local_image_fails_over_to_a_node_that_copied_it_from_a_peer(cluster, tmp_path):
-    cluster.first.host.docker("tag", IMAGE, "local-only:1")
+    build_variant(cluster.first, "local-only:1", "local")
     service = {"image": "local-only:1", "pull_policy": "never", "deploy": {"placement": {"constraints": ["node.name != b"]}}}
     deploy(cluster, tmp_path, "local", service, "--send-images", "--detach")
     if cluster.wait_running("local.web.1") != "a":
@@ -262,6 +325,10 @@ def test_a_local_image_fails_over_to_a_node_that_copied_it_from_a_peer(cluster, 
     name = cluster.first.host.docker("inspect", "--format", "{{.Config.Image}}", container_of(cluster, "local")[1])
     standby = cluster.nodes["c"]
     wait_for("the standby to copy the image", lambda: has_image(standby, name), PATIENCE_SEC)
+    # On node a, the image has a second name, so a prune removes the cluster's name for it.
+    for node in cluster.nodes.values():
+        node.host.docker("image", "prune", "--all", "--force", "--filter", "label=variant")
+    wait_for("the standby to copy the pruned image", lambda: has_image(standby, name), 45)
     cluster.first.power_off()
     try:
         cluster.wait_running("local.web.1", on={"c"}, at=standby)
