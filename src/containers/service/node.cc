@@ -179,7 +179,9 @@ ModuleContext ContainerNode::module_context() {
           .containers = [this] { return std::cref(reconciler_.found()); },
           .log_line = [this](const std::string& line) { log_line(line); },
           .log_warning = [this](const std::string& line) { log_warning(line); },
-          .set_attached = std::bind_front(&Reconciler::set_attached, &reconciler_)};
+          .set_attached = std::bind_front(&Reconciler::set_attached, &reconciler_),
+          .has_log_room = [this] { return ports_.consensus.has_room(); },
+          .set_disk_full = [this](bool is_full) { is_disk_full_ = is_full; }};
 }
 
 Task<void> ContainerNode::stop() {
@@ -340,6 +342,7 @@ container::NodeFacts ContainerNode::facts() const {
       facts.reported_since = started;
     }
   }
+  facts.is_disk_full = is_disk_full_ && view->cluster.supports(container::feature::kFullReports);
   facts.has_guard = reconciler_.has_guard();
   facts.has_engine = reconciler_.has_engine();
   facts.has_stuck_run = reconciler_.has_stuck_run();

@@ -153,6 +153,7 @@ class ContainerNode final : public ContainerService {
   ImagePrefetch prefetch_;
   std::map<core::NodeId, std::string> members_;  // As the peers were told, and:
   core::NodeId newest_ = ports::kNewestNode;
+  bool is_disk_full_ = false;
   bool is_stepping_down_ = false;
   bool is_stopping_ = false;
   Loops loops_;

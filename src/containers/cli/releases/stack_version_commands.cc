@@ -133,8 +133,9 @@ CommandSpec stack_rollback_command() {
               "  clouduler stack rollback shop 42\n",
           .run = calls(kContainerApi, roll_back_stack),
           .details =
-              "A rollback restores the version's services, replicas and image digests. It does "
-              "not restore data in volumes, or external configs and secrets."};
+              "A rollback restores the version's services, replicas and image digests, and the "
+              "relative binds that no container has modified. It does not restore other data in "
+              "volumes, or external configs and secrets."};
 }
 
 }  // namespace app

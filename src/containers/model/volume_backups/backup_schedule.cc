@@ -92,7 +92,10 @@ BackupRule backup_rule_of(const State& state, const VolumeKey& key) {
   const VolumeRow& row = state.volumes.rows.at(key);
   if (is_cephfs_drive(state, row.storage.drive)) return {BackupMethod::snapshot};
   // Volumes that no compose file declares, or whose files are elsewhere, need no decision.
-  const bool is_exempt = row.kind == VolumeKind::image || row.has_driver;
+  const auto stack = state.stacks.find(row.stack);
+  const bool fails_over = !row.storage.drive.empty() && stack != state.stacks.end() &&
+                          stack->second.spec.has_failover_defaults();
+  const bool is_exempt = (row.kind == VolumeKind::image && !fails_over) || row.has_driver;
   return {is_exempt ? BackupMethod::none : BackupMethod::unset};
 }
 

@@ -31,6 +31,10 @@ struct ModuleContext {
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
   /// As Reconciler::set_attached().
   std::function<void(const std::string&, bool)> set_attached = {};
+  /// As ports::Consensus::has_room().
+  std::function<ports::Task<core::Result<bool>>()> has_log_room = {};
+  /// Sets NodeFacts::is_disk_full.
+  std::function<void(bool)> set_disk_full = {};
 };
 
 /// A group of operator commands, such as exec or logs: its handlers, its requests between nodes

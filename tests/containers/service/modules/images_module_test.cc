@@ -38,7 +38,9 @@ struct Node {
                 .secrets = container::SecretBox(std::string(64, '5')),
                 .containers = {},
                 .log_line = [this](const std::string& line) { log += line; },
-                .log_warning = [this](const std::string& line) { warnings += line; }} {
+                .log_warning = [this](const std::string& line) { warnings += line; },
+                .has_log_room = [this] { return log_room(); },
+                .set_disk_full = [this](bool is_full) { is_disk_full = is_full; }} {
     service.world.upgrade();
     service.now.self = id;
     service.now.has_quorum = true;
@@ -46,6 +48,7 @@ struct Node {
     peers.set_members({{NodeId{1}, "a"}, {NodeId{2}, "b"}, {NodeId{3}, "c"}});
     restart();
   }
+  ports::Task<core::Result<bool>> log_room() const { co_return has_log_room; }
   void restart() {
     module = std::make_unique<ImagesModule>(context, ImagePorts{images, images, images, images},
                                             container::CleanupPolicy());
@@ -59,6 +62,8 @@ struct Node {
   std::shared_ptr<sim::SimImages> images;
   std::string log;
   std::string warnings;
+  bool has_log_room = true;
+  bool is_disk_full = false;
   ModuleContext context;
   std::unique_ptr<ImagesModule> module;
 };
@@ -155,6 +160,37 @@ TEST_F(ImagesModuleTest, AfterARestartOldUnusedImagesAreRemovedUntilTheDiskHasSp
   a.images->percent_per_image = 100;
   world.run_for(minutes(5));
   EXPECT_THAT(a.machine.images, ElementsAre("busybox", "foreign", "running"));
+}
+
+TEST(DiskWatchTest, ADiskIsFullBelowItsMinimumAndRecoversAtTwiceThat) {
+  constexpr std::uint64_t kMiB = 1 << 20;
+  const auto disk = [](std::uint64_t total, std::uint64_t free) {
+    return ports::DiskSpace{.total_bytes = total * kMiB, .free_bytes = free * kMiB};
+  };
+  EXPECT_TRUE(is_full(disk(1'000'000, 255), false));
+  EXPECT_FALSE(is_full(disk(1'000'000, 256), false));
+  EXPECT_TRUE(is_full(disk(1'000'000, 511), true));
+  EXPECT_FALSE(is_full(disk(1'000'000, 512), true));
+  EXPECT_TRUE(is_full(disk(1'000, 9), false));
+  EXPECT_FALSE(is_full(disk(1'000, 10), false));
+  ports::DiskSpace few_inodes = disk(1'000, 900);
+  few_inodes.total_inodes = 1'000'000;
+  few_inodes.free_inodes = 999;
+  EXPECT_TRUE(is_full(few_inodes, false));
+}
+
+TEST_F(ImagesModuleTest, TheNodeLearnsThatDockersDiskOrTheLogsDiskIsFull) {
+  a.machine.images.insert("foreign");
+  world.spawn(NodeId{1}, a.module->run());
+  for (const auto& [percent, has_log_room, is_expected] :
+       {std::tuple(0U, true, false), {100U, true, true}, {0U, true, false}, {0U, false, true}}) {
+    a.images->percent_per_image = percent;
+    a.has_log_room = has_log_room;
+    world.run_for(std::chrono::seconds(11));
+    EXPECT_EQ(a.is_disk_full, is_expected) << percent << " " << has_log_room;
+  }
+  EXPECT_THAT(a.warnings, testing::HasSubstr("Docker's disk is full"));
+  EXPECT_THAT(a.warnings, testing::HasSubstr("the data directory's disk is full"));
 }
 
 TEST_F(ImagesModuleTest, AnImageThatWasPulledWhileTheClockWasAheadIsRemoved) {

@@ -29,11 +29,13 @@ void warn_of_virtual_ip(const Place& place, const ServiceSpec& spec, const UserC
 
 /// Describes something that exists only on the service's node. Empty if the service uses nothing.
 std::string find_host_use(const ServiceSpec& spec) {
+  std::string path_use;  // Comes last, because its warning does not apply to every stack.
   for (const Mount& mount : spec.mounts) {
     if (mount.kind != MountKind::bind) continue;
     if (mount.source.ends_with("/docker.sock")) return "sees only the containers";
     const bool is_everywhere = mount.source == "/etc/localtime" || mount.source == "/etc/timezone";
-    if (!is_everywhere) return fmt::format("mounts {} from the file system", shown(mount.source));
+    if (is_everywhere || !path_use.empty()) continue;
+    path_use = fmt::format("mounts {} from the file system", shown(mount.source));
   }
   if (spec.network_mode == "host") return "uses the network";
   for (const PublishedPort& port : spec.ports) {
@@ -45,7 +47,7 @@ std::string find_host_use(const ServiceSpec& spec) {
   if (!spec.engine.devices.empty()) return "uses the devices";
   const auto is_gateway = [](std::string_view host) { return host.ends_with(":host-gateway"); };
   return std::ranges::any_of(spec.extra_hosts, is_gateway) ? "resolves host-gateway to an address"
-                                                           : "";
+                                                           : path_use;
 }
 
 void warn_of_host_use(const Place& place, const ServiceSpec& spec) {

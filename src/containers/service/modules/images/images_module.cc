@@ -18,7 +18,7 @@ using ports::Task;
 
 namespace {
 
-constexpr core::Time kArchiveExpiryInterval = std::chrono::seconds(10);
+constexpr core::Time kCheckInterval = std::chrono::seconds(10);
 
 Result<std::uint64_t> byte_count_in(const ApiJson& body, const char* name) {
   const auto field = body.find(name);
@@ -44,6 +44,7 @@ ImagesModule::ImagesModule(ModuleContext context, ImagePorts image_ports,
       ports_(std::move(image_ports)),
       ledger_(context_, *ports_.images, *ports_.record),
       cleaner_(context_, *ports_.images, ledger_, policy),
+      disks_(context_, *ports_.images),
       exchange_(context_, *ports_.archives, ledger_),
       uploads_(context_, *ports_.archives, exchange_),
       logins_(context_, *ports_.registries) {}
@@ -72,8 +73,8 @@ Task<Result<void>> ImagesModule::pull(std::string image, bool always) {
 Task<void> ImagesModule::run() {
   ports::Timers& timers = context_.timers;
   for (core::Time cleaned_at = timers.now();;) {
-    co_await timers.sleep_until(timers.now() +
-                                std::min(kArchiveExpiryInterval, cleaner_.interval()));
+    co_await disks_.check();
+    co_await timers.sleep_until(timers.now() + std::min(kCheckInterval, cleaner_.interval()));
     exchange_.expire();
     uploads_.expire();
     if (timers.now() < cleaned_at + cleaner_.interval()) continue;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "containers/service/api/api_call.h"
+#include "containers/service/modules/images/disk_watch.h"
 #include "containers/service/modules/images/image_cleaner.h"
 #include "containers/service/modules/images/image_uploads.h"
 #include "containers/service/modules/images/registry_logins.h"
@@ -17,7 +18,7 @@ struct ImagePorts {
   std::shared_ptr<ports::RegistryCheck> registries;
 };
 
-/// Sent images, the image clean-up and registry logins.
+/// Sent images, the image clean-up, the check for full disks, and registry logins.
 class ImagesModule final : public Module {
  public:
   ImagesModule(ModuleContext context, ImagePorts image_ports, container::CleanupPolicy policy);
@@ -36,6 +37,7 @@ class ImagesModule final : public Module {
   const ImagePorts ports_;
   ImageLedger ledger_;
   ImageCleaner cleaner_;
+  DiskWatch disks_;
   ImageExchange exchange_;
   ImageUploads uploads_;
   RegistryLogins logins_;

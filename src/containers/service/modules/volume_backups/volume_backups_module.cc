@@ -180,8 +180,8 @@ std::vector<Sample> VolumeBackupsModule::samples() const {
                                    "Time of the data in a volume's last backup; 0 if it has none",
                                    key, static_cast<double>(status.record.last.at_ms) / 1000));
     samples.push_back(volume_gauge("clouduler_container_volume_backup_healthy",
-                                   "0 if a volume's backup has failed, is overdue, is paused or "
-                                   "has no method",
+                                   "0 if a volume's backup has failed, is overdue, incomplete or "
+                                   "paused, or has no method",
                                    key, is_sound ? 1 : 0));
   }
   std::ranges::stable_sort(samples, {}, &Sample::name);
