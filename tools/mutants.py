@@ -41,6 +41,7 @@ NOTICED_BY = {
     "drivers": ("streams_sim_test", "AdmissionTest.*:LeftoverWalTest.*:WalLookTest.*:CheckWalsTest.*:ForkedLogTest.*:ClusterTransfersTest.*:Proposer*", 1),
     "quorum": ("containers_model_test", "FenceTest.*:ProbeTrackerTest.*", 1),
     "placement": ("containers_model_test", "ScheduleTest.*:HomesTest.*", 1),
+    "groups": ("containers_model_test", "GroupTest.*:GraceTest.*", 1),
     "storage": ("containers_sim_test", "OwnStorageTest.*", 1),
     "storage_model": ("containers_model_test", "CephChangesTest.*", 1),
     "blocks": ("streams_sim_test", "BlockLoadingTest.ACorruptBlock*:BlockLoadingTest.ASmallObject*", 1),

@@ -4,7 +4,7 @@ import json
 import requests
 
 from conftest import wait_for
-from container_cluster import PATIENCE_SEC, ContainerNode
+from container_cluster import PATIENCE_SEC, ContainerCluster, ContainerNode
 from docker_host import IMAGE, docker_network  # noqa: F401 (a fixture)
 from faults import fill, small_disk
 
@@ -47,3 +47,35 @@ def test_a_full_disk_refuses_deploys_and_loses_none_that_was_acknowledged(docker
         assert list(disk.glob("data/raft/*/reserve")), "it is ready for the next time"
         node.kill9()
         assert stacks_of(node.start().wait_ready()) == {"before", "after"}
+
+
+class ClusterWithASmallDisk(ContainerCluster):
+    """The Docker of node a keeps its data on `disk`."""
+
+    def __init__(self, network, shared, disk):
+        self.disk = disk
+        super().__init__(network, shared)
+
+    def new_node(self, name):
+        flags = ["--data-root", str(self.disk / "docker")] if name == "a" else []
+        return ContainerNode(name, self.network.host(name, docker_flags=flags), self.shared)
+
+
+def test_a_leader_with_a_full_disk_hands_over_and_gets_no_work(docker_network, request, tmp_path):  # noqa: F811; Q69
+    with small_disk(tmp_path / "disk", 256) as disk:
+        cluster = ClusterWithASmallDisk(docker_network, tmp_path / "shared", disk)
+        request.node.nodes = list(cluster.nodes.values())
+        a, b = cluster.nodes["a"], cluster.nodes["b"]
+        ballast = fill(disk)
+        wait_for("the report", lambda: b.node("a")["disk_full"], PATIENCE_SEC)
+        wait_for("another leader", lambda: cluster.leader() is not a, PATIENCE_SEC)
+        service = {"image": IMAGE, "pull_policy": "never", "command": ["sleep", "1000"], "network_mode": "none", "deploy": {"replicas": 3}}
+        cluster.deploy("shop", json.dumps({"services": {"web": service}}), at=b)
+        assert {cluster.wait_running(f"shop.web.{slot}") for slot in (1, 2, 3)} == {"b", "c"}
+        assert "Docker's disk is full" in a.output()
+
+        ballast.unlink()
+        wait_for("the end of the report", lambda: not b.node("a")["disk_full"], PATIENCE_SEC)
+        b.post("/v1/instances/shop.web.1/move", {"to": "a"})
+        cluster.wait_running("shop.web.1", on={"a"})
+        a.power_off()  # Releases the disk.

@@ -129,6 +129,6 @@ def test_an_upgraded_cluster_uses_the_network_only_after_it_is_turned_on_and_a_s
     cluster.up("shop", shop)
     db, proxy = cluster.containers("shop")
     assert not {db.id, proxy.id} & {one.id for one in before}
-    wait_for("the proxy to reach the virtual IP", lambda: proxy.get("db") == db.hostname)
+    wait_for("the proxy to reach the virtual IP", lambda: proxy.get("db") == db.short_id)
     assert proxy.resolve("db") == [a.get("/v1/services/shop.db")["networks"][0]["virtual_ip"]]
     assert [fetch(node.host.address, 8080) is not None for node in (a, b)] == [node is proxy.node for node in (a, b)]

@@ -25,14 +25,15 @@ class Machine:
 def test_the_container_commands_of_the_readme_work_as_written(docker_network):  # noqa: F811
     machine = Machine(docker_network, "a")
     printed = run_in_one_shell(container_steps("README.md"), machine.run)
-    assert machine.host.docker("ps", "--format", "{{.ID}}") in printed.splitlines(), "the container returned its host name"
+    assert "hello-web-1" in printed.splitlines(), "the container returned its host name"
 
 
 def test_the_first_stack_tutorial_works_as_written(docker_network):  # noqa: F811
     machine = Machine(docker_network, "a")
     printed = run_in_one_shell(container_steps("docs/tutorials/first-stack.md"), machine.run)
-    names = re.findall(r"\b[0-9a-f]{12}$", printed, re.M)
-    assert len(names) == 3 and len(set(names)) == 1, f"one container responded before and after the restart:\n{printed}"
+    assert len(re.findall(r"hello-web-1$", printed, re.M)) >= 3, printed
+    starts = machine.host.docker("events", "--since", "1", "--until", "0s", "--filter", "event=start", "--format", "{{.Action}}")
+    assert starts == "start", "one container responded before and after the restart"
     assert machine.host.docker("ps", "-q") == ""
 
 

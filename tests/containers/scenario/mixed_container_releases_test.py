@@ -7,7 +7,7 @@ import requests
 
 from conftest import BINARY, wait_for
 from container_golden import content
-from docker_host import docker_network  # noqa: F401
+from docker_host import PRINT_ID, docker_network  # noqa: F401
 from network_lab import HEALTHCHECK, SETTINGS, WEB_COMMAND, Load, NetworkCluster, fetch, web
 from released_binaries import last_release_below, may_build_a_release, old_binary, releases, with_old_releases  # noqa: F401
 
@@ -16,7 +16,7 @@ NEW_LEVEL = releases.CURRENT.container_levels[1]
 NO_FAILOVER = SETTINGS | {"node_timeout": "10m", "fence_timeout": "5m"}
 # One instance on each node.
 SHOP = json.dumps({
-    "services": {"web": web(replicas=None, command=["sh", "-c", "echo started $$HOSTNAME; " + WEB_COMMAND], ports=["8080:80"],
+    "services": {"web": web(replicas=None, command=["sh", "-c", f"echo started $$({PRINT_ID}); " + WEB_COMMAND], ports=["8080:80"],
                             healthcheck=HEALTHCHECK | {"interval": "3s", "retries": 10}, environment={"MODE": "live"},
                             secrets=["password"], volumes=["data:/data"])},
     "secrets": {"password": {"external": True}}, "volumes": {"data": {}}})
@@ -61,14 +61,14 @@ class MixedCluster(NetworkCluster):
         """The virtual IP and the port lead to every instance from every node. The name and IPv6 follow the stack's defaults."""
         virtual_ip = self.first.get("/v1/services/shop.web")["networks"][0]["virtual_ip"]
         containers = self.containers("shop")
-        hostnames = {one.hostname for one in containers}
+        short_ids = {one.short_id for one in containers}
         for one in containers:
             host = one.node.host
-            wait_for(f"all instances through {host.name}", lambda host=host: {fetch(host.address, 8080) for _ in range(3)} == hostnames)
-            for target, expected in ((virtual_ip, hostnames), ("web", {one.hostname} if self.has_compose_defaults else hostnames)):
+            wait_for(f"all instances through {host.name}", lambda host=host: {fetch(host.address, 8080) for _ in range(3)} == short_ids)
+            for target, expected in ((virtual_ip, short_ids), ("web", {one.short_id} if self.has_compose_defaults else short_ids)):
                 assert set(one.exec(f"for i in 1 2 3; do wget -qO- http://{target}; done").split()) == expected
             over_ipv6 = host.run("sh", "-c", "curl -s --max-time 5 'http://[::1]:8080' || echo status $?").strip()
-            assert over_ipv6 in (hostnames if self.has_compose_defaults else {"status 7"})
+            assert over_ipv6 in (short_ids if self.has_compose_defaults else {"status 7"})
 
     def levels(self):
         return {node.get("/v1/cluster")["format_level"] for node in self.nodes.values()}
@@ -87,15 +87,15 @@ def check_operations(cluster, client, entry, target):
         return entry.host.run(client, group, command, "--api", entry.url, *words, timeout=90, **options)
 
     [id] = [one["id"] for one in cluster.instances("shop") if one["node"] == target.name]
-    hostname = cluster.container(id).hostname
-    assert f"started {hostname}\n" in requests.get(f"{entry.url}/v1/instances/{id}/logs?lines=10", timeout=60).text
+    short_id = cluster.container(id).short_id
+    assert f"started {short_id}\n" in requests.get(f"{entry.url}/v1/instances/{id}/logs?lines=10", timeout=60).text
     for group, name in (("instance", id), ("service", "shop.web"), ("stack", "shop")):
-        assert f"started {hostname}\n" in cli(group, "logs", name)
+        assert f"started {short_id}\n" in cli(group, "logs", name)
     with requests.get(f"{entry.url}/v1/instances/{id}/logs?follow=1&tail=1", stream=True, timeout=60) as followed:
         lines = (json.loads(line)["text"] for line in followed.iter_lines() if line)
         next(lines)
-        script = "echo followed >/proc/1/fd/1; echo $HOSTNAME $MODE $(cat /run/secrets/password -)"
-        assert cli("instance", "exec", "-i", id, "--", "sh", "-c", script, input=" stdin") == f"{hostname} live hunter2 stdin\n"
+        script = "echo followed >/proc/1/fd/1; echo $(cat /www/index.html) $MODE $(cat /run/secrets/password -)"
+        assert cli("instance", "exec", "-i", id, "--", "sh", "-c", script, input=" stdin") == f"{short_id} live hunter2 stdin\n"
         assert next(lines) == "followed"
     assert entry.get(f"/v1/instances/{id}/health")["status"] == "healthy"
     # CPU and memory are null on hosts without those cgroup controllers. `restarts` is null if the node does not respond.
@@ -135,7 +135,7 @@ def test_upgrade_step_back_and_finalize_restart_no_container(mixed, old_release,
     for client, (entry, target) in itertools.product((old_binary, BINARY), ((a, b), (b, a))):
         check_operations(mixed, client, entry, target)
     for one, other in itertools.permutations(mixed.containers("shop"), 2):
-        assert one.get(other.addresses["shop_default"], 30) == other.hostname
+        assert one.get(other.addresses["shop_default"], 30) == other.short_id
     mixed.check_traffic()
     assert "dnsmasq --conf-file=/dev/null --pid-file=/run/clouduler" not in a.host.run("ps", "-eo", "args")
     assert [mixed.deploy("shop", SHOP, at=node)["version"] for node in (a, b)] == [version] * 2

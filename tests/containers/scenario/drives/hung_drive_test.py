@@ -6,7 +6,7 @@ import time
 
 import pytest
 import requests
-from docker_host import Network
+from docker_host import PRINT_ID, Network
 from drive_cluster import shell_service
 from fuse_drives import FuseCluster
 from prometheus_client.parser import text_string_to_metric_families
@@ -20,9 +20,9 @@ FAILOVER_SEC = 22
 WRITER = "app.writer.1"
 IDLE = "sleep 100000 & wait"
 # Has no open file, so it can be stopped while its drive hangs.
-WRITES_ONCE = f"echo $HOSTNAME >>/data/writes; {IDLE}"
+WRITES_ONCE = f"{PRINT_ID} >>/data/writes; {IDLE}"
 # Blocks in a write when its drive hangs, and then cannot be killed.
-WRITES_ALWAYS = "exec 3>>/data/writes; while :; do echo $HOSTNAME >&3; sleep 0.2; done"
+WRITES_ALWAYS = f"id=$({PRINT_ID}); exec 3>>/data/writes; while :; do echo $id >&3; sleep 0.2; done"
 
 
 @pytest.fixture(scope="module")

@@ -57,8 +57,8 @@ def test_a_virtual_ip_balances_over_the_replicas_on_all_nodes(cluster, client):
     assert client.resolve("web 127.0.0.11") == [one.addresses["one_default"] for one in replicas if one.node is client.node]
     assert client.resolve("direct 127.0.0.11") == client.resolve("direct") != []
     for asker, name in ((client, "web"), (replicas[1], virtual_ip)):
-        assert responders(lambda: asker.get(name)) == {one.hostname for one in replicas}  # noqa: B023
-    assert responders(lambda: replicas[1].get("web"), 3) == {replicas[1].hostname}
+        assert responders(lambda: asker.get(name)) == {one.short_id for one in replicas}  # noqa: B023
+    assert responders(lambda: replicas[1].get("web"), 3) == {replicas[1].short_id}
 
 
 def test_dnsrr_returns_the_addresses_of_the_instances(cluster, client):
@@ -67,7 +67,7 @@ def test_dnsrr_returns_the_addresses_of_the_instances(cluster, client):
 
 def test_containers_reach_each_other_by_name_and_keep_their_address(cluster, client):
     direct = cluster.container("one.direct.1")
-    for name in ("direct", "one-direct-1", direct.hostname, direct.addresses["one_default"]):
+    for name in ("direct", "one-direct-1", direct.short_id, direct.addresses["one_default"]):
         assert client.get(f"{name}/cgi-bin/peer") == client.addresses["one_default"], name
 
 
@@ -76,14 +76,14 @@ def test_a_service_name_is_not_hidden_by_an_equal_container_name(cluster, client
     [virtual_ip] = client.resolve("db")
     assert virtual_ip != db.addresses["one_private"]
     assert db.resolve("db") == [db.addresses["one_private"]]
-    assert client.get("db") == "db"
+    assert client.get("db") == db.short_id
 
 
 def test_stacks_share_an_external_network_and_nothing_else(cluster, client):
     app, other_web = cluster.container("two.app.1"), cluster.container("two.web.1")
-    assert client.get("app") == app.hostname
-    assert app.get("client") == client.hostname
-    assert app.get("web") == other_web.hostname
+    assert client.get("app") == app.short_id
+    assert app.get("client") == client.short_id
+    assert app.get("web") == other_web.short_id
     assert other_web.resolve("client") == app.resolve("db") == []
 
 
@@ -104,7 +104,7 @@ def test_other_names_are_forwarded_unless_all_networks_are_internal(cluster, cli
         assert client.resolve(name) == [UPSTREAM_ADDRESS], name
     db = cluster.container("one.db.1")
     assert db.resolve("registry.test") == []
-    assert db.get("client") == client.hostname
+    assert db.get("client") == client.short_id
     outside = f"{cluster.nodes['c'].host.address}:8081"
     assert client.get(outside)
     assert db.get(outside, timeout_sec=1) is None
@@ -117,7 +117,7 @@ def test_a_services_own_dns_server_gets_the_other_names(cluster):
     cluster.up("own", {"web": web(on="a", dns=[host.address], dns_search=["site.test"])})
     container = cluster.container("own.web.1")
     assert container.resolve("registry.test") == ["192.0.2.88"]
-    assert container.get("web") == container.hostname
+    assert container.get("web") == container.short_id
     assert "search site.test" in container.exec("cat /etc/resolv.conf")
     server.kill()
     cluster.remove("own")
@@ -132,15 +132,15 @@ def test_a_query_for_the_ipv6_address_of_a_service_does_not_deny_the_name(cluste
 def test_an_unhealthy_instance_gets_no_new_connections(cluster, client):
     sick, *others = cluster.containers("one.web")
     sick.exec("mv /www/index.html /www/away")
-    healthy = {one.hostname for one in others}
+    healthy = {one.short_id for one in others}
     wait_for("the instance to leave DNS", lambda: len(client.resolve("tasks.web")) == 2)
     wait_for("the instance to leave load balancing", lambda: responders(lambda: client.get("web"), 6) == healthy)
     sick.exec("mv /www/away /www/index.html")
-    wait_for("the instance to return", lambda: client.get("web") == sick.hostname)
+    wait_for("the instance to return", lambda: client.get("web") == sick.short_id)
 
 
 def test_an_ingress_port_responds_on_every_node(cluster, client):
-    replicas = {one.hostname for one in cluster.containers("one.web")}
+    replicas = {one.short_id for one in cluster.containers("one.web")}
     for host in cluster.hosts:
         wait_for(f"all replicas through {host.name}", lambda: responders(lambda: fetch(host.address, 8080)) == replicas)  # noqa: B023
         assert host.run("curl", "-sS", "--max-time", 5, "http://127.0.0.1:8080").strip() in replicas
@@ -162,7 +162,7 @@ def test_every_node_passes_its_checks(cluster):
 def test_a_host_port_stays_local_and_keeps_the_clients_address(cluster):
     a, _, c = cluster.hosts
     assert fetch(c.address, 8081, "/cgi-bin/peer") == f"{cluster.network.prefix}.1"
-    assert c.run("curl", "-sS", "http://127.0.0.1:8082").strip() == cluster.container("one.direct.1").hostname
+    assert c.run("curl", "-sS", "http://127.0.0.1:8082").strip() == cluster.container("one.direct.1").short_id
     assert [fetch(a.address, 8081), fetch(a.address, 8082), fetch(c.address, 8082)] == [None] * 3
 
 
@@ -197,14 +197,14 @@ def test_an_ingress_port_does_not_take_a_port_from_a_program_on_the_host(cluster
     program = b.popen("python3", "-m", "http.server", "2222", "--directory", b.dir, stderr=subprocess.DEVNULL)
     wait_for("the program to listen", lambda: fetch(b.address, 2222))
     cluster.up("git", {"server": web(on="c", ports=["2222:80"])})
-    hostname = cluster.container("git.server.1").hostname
-    wait_for("the port to be published", lambda: fetch(a.address, 2222) == hostname)
+    short_id = cluster.container("git.server.1").short_id
+    wait_for("the port to be published", lambda: fetch(a.address, 2222) == short_id)
     wait_for("the warning", lambda: "ingress port 2222/tcp is not published on node b" in cluster.first.output())
     assert "Directory listing" in fetch(b.address, 2222)
     [port] = cluster.first.get("/v1/stacks/git/ports")["ports"]
     assert port["open_on"] == ["a", "c"] and port["closed_on"][0]["reason"].startswith("python3 (process ")
     program.kill()
-    wait_for("the port to be published there too", lambda: fetch(b.address, 2222) == hostname)
+    wait_for("the port to be published there too", lambda: fetch(b.address, 2222) == short_id)
     cluster.remove("git")
 
 
@@ -250,5 +250,5 @@ def test_a_virtual_ip_survives_an_update(cluster, client):
     cluster.up("three", {"api": web(networks=["edge"], environment={"VERSION": "2"})}, networks={"edge": {"external": True}})
     new = cluster.container("three.api.1")
     assert new.id != old.id and new.addresses["edge"] != old_address
-    wait_for("the new container to respond", lambda: client.get(virtual_ip) == new.hostname)
+    wait_for("the new container to respond", lambda: client.get(virtual_ip) == new.short_id)
     cluster.remove("three")

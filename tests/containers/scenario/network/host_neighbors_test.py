@@ -31,7 +31,7 @@ def test_docker_knows_a_network_by_its_compose_name_and_replaces_an_unused_one(c
     assert "br-cld" in host.run("ip", "route", "get", server.addresses["proxy"])
     wait_for("the server to listen", lambda: server.get("127.0.0.1"))
     names = host.docker("run", "--rm", "--network", "proxy", IMAGE, "wget", "-qO-", "http://web", "http://www")
-    assert names.split() == [server.hostname] * 2
+    assert names.split() == [server.short_id] * 2
     cluster.remove("shop")
     wait_for("the network to be removed", lambda: "proxy" not in host.docker("network", "ls"))
 
@@ -43,7 +43,7 @@ def test_a_wider_route_stops_neither_old_nor_new_stacks(cluster):
     a.host.run("ip", "route", "add", "10.0.0.0/8", "via", f"{cluster.network.prefix}.1")
     wait_for("the warning", lambda: "10.0.0.0/8" in json.dumps(a.get("/v1/network")["warnings"]))
     cluster.up("old", {"web": services["web"] | {"environment": {"VERSION": "2"}}})
-    wait_for("the new container", lambda: fetch(a.host.address, 8080) == cluster.container("old.web.1").hostname)
+    wait_for("the new container", lambda: fetch(a.host.address, 8080) == cluster.container("old.web.1").short_id)
     assert "covers network.range" in " ".join(cluster.up("new", {"web": web()}))
     assert cluster.container("new.web.1").addresses["new_default"].startswith("10.84.")
     a.host.run("ip", "route", "delete", "10.0.0.0/8")

@@ -35,8 +35,8 @@ def test_nothing_changes_until_the_network_is_on_and_the_stack_is_deployed_again
 
         cluster.up("shop", SHOP | {"db": web(on="b"), "proxy": web(on="a", ports=["8080:80"])})
         proxy = cluster.container("shop.proxy.1")
-        wait_for("the proxy to reach the database", lambda: proxy.get("db") == cluster.container("shop.db.1").hostname)
-        assert [fetch(a.host.address, 8080), fetch(b.host.address, 8080)] == [proxy.hostname, None]
+        wait_for("the proxy to reach the database", lambda: proxy.get("db") == cluster.container("shop.db.1").short_id)
+        assert [fetch(a.host.address, 8080), fetch(b.host.address, 8080)] == [proxy.short_id, None]
         assert cluster.containers("untouched") == untouched
 
         for stack in ("shop", "new"):
@@ -57,8 +57,8 @@ def test_a_stack_that_needs_a_host_without_the_programs_runs_on_single_node_netw
         warnings = cluster.up("pinned", {"proxy": web(on="b", ports=["8080:80"]), "db": web()})
         assert any("node b" in one and "wireguard-tools conntrack" in one for one in warnings), warnings
         proxy = cluster.container("pinned.proxy.1")
-        assert proxy.get("db") == cluster.container("pinned.db.1").hostname
-        assert fetch(b.host.address, 8080) == proxy.hostname
+        assert proxy.get("db") == cluster.container("pinned.db.1").short_id
+        assert fetch(b.host.address, 8080) == proxy.short_id
 
         assert cluster.up("free", {"web": web(replicas=2)}) == []
         assert {one["node"] for one in cluster.instances("free")} == {"a"}

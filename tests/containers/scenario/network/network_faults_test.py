@@ -58,10 +58,10 @@ def web_on(cluster, name):
 
 
 def wait_all_backends(cluster):
-    hostnames = {web_on(cluster, name).hostname for name in cluster.nodes}
+    short_ids = {web_on(cluster, name).short_id for name in cluster.nodes}
     for node in cluster.nodes.values():
         wait_for(f"all backends through {node.name}",
-                 lambda: {fetch(node.host.address, 8080, timeout_sec=1) for _ in range(6)} == hostnames)  # noqa: B023
+                 lambda: {fetch(node.host.address, 8080, timeout_sec=1) for _ in range(6)} == short_ids)  # noqa: B023
 
 
 def network_of(cluster, name, at=None):
@@ -102,7 +102,7 @@ def test_connections_and_names_work_while_no_daemon_runs(cluster):
         for node in cluster.nodes.values():
             node.kill9()
         echo.check()
-        assert client.get("only") == only.hostname
+        assert client.get("only") == only.short_id
         load.wait_steady(5)
         for node in cluster.nodes.values():
             node.start()
@@ -115,12 +115,12 @@ def test_connections_and_names_work_while_no_daemon_runs(cluster):
 
 def test_a_silent_node_leaves_load_balancing_but_keeps_its_connections_and_last_backends(cluster):
     client, only, silent = web_on(cluster, "a"), cluster.container("app.only.1"), cluster.nodes["c"]
-    others = {web_on(cluster, name).hostname for name in "ab"}
+    others = {web_on(cluster, name).short_id for name in "ab"}
     before = cluster.instances("app")
     with Echo(cluster) as echo, silent.absent("stopped"):
         wait_for("c to be suspected", lambda: network_of(cluster, "c")["state"] == "suspect")
         wait_for("c to leave load balancing", lambda: {fetch(client.node.host.address, 8080) for _ in range(24)} == others)
-        assert client.get("only") == only.hostname
+        assert client.get("only") == only.short_id
         echo.check()
     wait_all_backends(cluster)
     assert [one["container"] for one in cluster.instances("app")] == [one["container"] for one in before]
@@ -144,7 +144,7 @@ def test_the_daemon_repairs_its_configuration(cluster, damage):
 
     def works():
         reaches_all = all(fetch(node.host.address, 8080, timeout_sec=1) for _ in cluster.nodes)
-        return reaches_all and client.get("only", timeout_sec=1) == only.hostname
+        return reaches_all and client.get("only", timeout_sec=1) == only.short_id
 
     def hardware_address():
         return in_router(node, "sh", "-c", "ip -brief link | awk '/^net-/ {print $3}'")
@@ -269,7 +269,7 @@ def test_an_unreachable_node_is_fenced_until_its_stale_containers_have_stopped()
         a, b, c = cluster.nodes.values()
         server, stale = cluster.container("app.server.1"), cluster.container("app.stale.1")
         target = server.addresses["app_default"]
-        assert stale.get(target) == server.hostname
+        assert stale.get(target) == server.short_id
         # Only the daemons' traffic is cut, so the tunnel would still work.
         for direction in ("--dport", "--sport"):
             c.host.run("iptables", "-t", "mangle", "-A", "PREROUTING", "-p", "tcp", direction, "8421", "-j", "DROP")
@@ -288,7 +288,7 @@ def test_an_unreachable_node_is_fenced_until_its_stale_containers_have_stopped()
         cluster.wait_stack("app")
         fresh = cluster.container("app.stale.1")
         assert fresh.addresses["app_default"] != address
-        wait_for("the new container's traffic to pass", lambda: fresh.get(target, timeout_sec=1) == server.hostname)
+        wait_for("the new container's traffic to pass", lambda: fresh.get(target, timeout_sec=1) == server.short_id)
 
         key = network_of(cluster, "b")["public_key"]
         assert key in in_router(a, "wg", "show", "cld-tunnel", "peers")
@@ -311,5 +311,5 @@ def test_a_node_that_rejoins_under_a_new_id_without_a_reboot_reaches_the_others(
         new_id = first.node("c")["id"]
         assert new_id != old_id
         wait_for("the new tunnel address", lambda: f" 240.0.0.{new_id}/" in in_router(node, "ip", "address"))
-        remote = web_on(cluster, "a").hostname
+        remote = web_on(cluster, "a").short_id
         wait_for("c to reach a backend on a", lambda: fetch(node.host.address, 8080, timeout_sec=1) == remote)

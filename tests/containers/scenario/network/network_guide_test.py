@@ -61,7 +61,7 @@ def test_the_network_guide_works_as_written():
         for step in steps:
             follow(cluster, step)
 
-        replicas = {container.hostname for container in cluster.containers("shop.web")}
+        replicas = {container.exec("hostname") for container in cluster.containers("shop.web")}
         assert shell(a, "clouduler instance logs report.fetch.1").split()[-1] in replicas
         floating_ip = f"{cluster.network.prefix}.50"
         wait_for("the floating IP to respond", lambda: fetch(floating_ip, 8080, "/hostname"))

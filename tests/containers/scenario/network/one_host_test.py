@@ -103,14 +103,14 @@ def test_only_a_new_stack_sees_the_clients_address_and_answers_on_ipv6(cluster):
     host, client = cluster.first.host, f"{cluster.network.prefix}.1"
     assert fetch(host.address, 8080, "/cgi-bin/peer") == fetch(host.address, 9080, "/cgi-bin/peer") == client
     assert re.fullmatch(r"10\.84\.\d+\.2", fetch(host.address, 8081, "/cgi-bin/peer"))
-    assert curl(host, "http://[::1]:8080") == cluster.container("new.web.1").hostname
+    assert curl(host, "http://[::1]:8080") == cluster.container("new.web.1").short_id
     assert curl(host, "http://[::1]:8081") == "failed"
 
 
 def test_a_container_reaches_its_own_port_through_the_hosts_address(cluster):
     for stack, port in (("new", 8080), ("old", 8081)):
         server = cluster.container(f"{stack}.web.1")
-        assert server.get(f"{server.node.host.address}:{port}") == server.hostname
+        assert server.get(f"{server.node.host.address}:{port}") == server.short_id
 
 
 def test_a_container_on_an_internal_network_reaches_no_published_port(cluster):
@@ -124,7 +124,7 @@ def test_a_container_on_an_internal_network_reaches_no_published_port(cluster):
         wait_for("the rule", lambda: host.run("nft", "list", "set", "ip", "clouduler", "internal_bridges").count('"br-') == 2)
         probe = "timeout 1 wget -qO- http://172.31.0.1:8080 2>/dev/null || echo closed"
         assert host.docker("run", "--rm", "--network", "inner", IMAGE, "sh", "-c", probe) == "closed"
-        assert host.docker("run", "--rm", IMAGE, "sh", "-c", probe) == cluster.container("new.web.1").hostname
+        assert host.docker("run", "--rm", IMAGE, "sh", "-c", probe) == cluster.container("new.web.1").short_id
     finally:
         host.docker("network", "rm", "inner")
         cluster.remove("closed")
@@ -287,7 +287,7 @@ def test_stack_ps_shows_the_port_that_docker_chose(cluster):
     services = {"web": web(ports=["80", {"published": 8090, "target": 81, "mode": "host"}])}
     assert deploy(cluster, "any", services).returncode == 0
     port = re.search(r" (\d+):80/tcp", command(cluster, "stack", "ps", "--api", cluster.first.url, "any").stdout)[1]
-    assert fetch(cluster.first.host.address, int(port)) == cluster.container("any.web.1").hostname
+    assert fetch(cluster.first.host.address, int(port)) == cluster.container("any.web.1").short_id
     assert "cannot be opened" not in deploy(cluster, "any", services, "--dry-run").stderr
     cluster.remove("any")
 
@@ -295,7 +295,7 @@ def test_stack_ps_shows_the_port_that_docker_chose(cluster):
 def test_a_udp_session_survives_a_daemon_restart_and_leaves_an_unhealthy_backend(cluster):
     host = cluster.first.host
     cluster.up("dns", {"server": web(replicas=2, ports=["5300:53/udp", "20000-20899:20000-20899/udp"], healthcheck=HEALTHCHECK)})
-    replicas = {one.hostname: one for one in cluster.containers("dns.server")}
+    replicas = {one.short_id: one for one in cluster.containers("dns.server")}
     servers = [one.python(UDP_ECHO, name) for name, one in replicas.items()]
     assert [one.stdout.readline() for one in servers] == ["ready\n"] * 2
     host.run("ip", "address", "add", "fd00::5/128", "dev", "lo")  # The reply must come from this address too.
@@ -328,9 +328,9 @@ def test_a_container_that_is_stopping_still_reaches_the_others_of_its_removed_st
     flush = "trap 'sleep 1; wget -qO /out/reply http://store; exit' TERM; sleep 1000 & wait"
     cluster.up("gone", {"app": web(command=["sh", "-c", flush], volumes=[f"{out}:/out"], stop_grace_period="20s", depends_on=["db"]),
                         "db": web(networks={"default": {"aliases": ["store"]}})})
-    hostname = cluster.container("gone.db.1").hostname
+    short_id = cluster.container("gone.db.1").short_id
     cluster.remove("gone")
-    wait_for("the flush", lambda: (out / "reply").exists() and (out / "reply").read_text().strip() == hostname)
+    wait_for("the flush", lambda: (out / "reply").exists() and (out / "reply").read_text().strip() == short_id)
 
 
 def check_behind_firewall(cluster):

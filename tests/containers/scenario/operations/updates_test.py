@@ -154,11 +154,13 @@ def test_placeholders_a_shared_network_namespace_and_an_unhealthy_container(clus
                "environment": {"ME": "{{.Service.Name}}"}}
     cluster.up("pod", {"main": main, "sidecar": sidecar})
     first = cluster.container("pod.sidecar.1")
-    assert (first.get("127.0.0.1"), first.exec("echo $ME")) == ("main-1", "pod_sidecar")
+    assert first.exec("echo $HOSTNAME $ME") == "main-1 pod_sidecar"
+    assert first.get("127.0.0.1") == cluster.container("pod.main.1").short_id
 
     cluster.container("pod.main.1").exec("rm /www/index.html")
     wait_for("a new sidecar", lambda: cluster.first.instance("pod.sidecar.1")["container"] not in (None, first.id))
-    wait_for("the sidecar to reach the new container", lambda: cluster.container("pod.sidecar.1").get("127.0.0.1") == "main-1")
+    wait_for("the sidecar to reach the new container",
+             lambda: cluster.container("pod.sidecar.1").get("127.0.0.1") == cluster.container("pod.main.1").short_id)
     assert "instance-unhealthy" in {event["what"] for event in cluster.first.get("/v1/events?limit=1000")["events"]}
 
 

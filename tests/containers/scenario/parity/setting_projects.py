@@ -148,7 +148,8 @@ def labels_for_tools(p):
     names = ["backup.enable", "flag", *(f"com.docker.compose.{name}" for name in ("project", "service", "container-number", "oneoff"))]
     p.see("the labels", [config["Labels"].get(name) for name in names], str(["true", "", p.name, "web", "1", "False"]))
     p.see("the settings", [config.get(key) for key in ("StopTimeout", "StopSignal", "Healthcheck", "Image")], re.compile(r"^\[60, "))
-    p.see("the host name is the ID", config["Hostname"] == p.find("web").info["Id"][:12], "True")
+    info = p.find("web").info  # The reference lists this difference among those without a warning.
+    p.see("the host name is the ID or the name", config["Hostname"] in (info["Id"][:12], f"{p.name}-web-1"), "True")
 
 
 @project()

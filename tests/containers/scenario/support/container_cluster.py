@@ -10,7 +10,7 @@ import pytest
 import requests
 
 from conftest import BINARY, wait_for
-from docker_host import IMAGE
+from docker_host import IMAGE, PRINT_ID
 
 PATIENCE_SEC = 90  # For what takes seconds on a machine that has nothing else to do.
 ELECTION_SEC = 5
@@ -18,11 +18,11 @@ FAST = {"probe_interval": "500ms", "fence_timeout": "3s", "node_timeout": "6s", 
 
 # Appends who it is, a number and the machine's clock, which all hosts of a test share. Deaf to SIGTERM, as the first
 # process of a container is unless it listens.
-WRITER = """\
+WRITER = f"""\
 services:
   writer:
     image: %s
-    command: ["sh", "-c", "n=0; while :; do n=$$((n+1)); read now rest </proc/uptime; echo $$HOSTNAME $$n $$now >>/data/writes; sleep 0.05; done"]
+    command: ["sh", "-c", "id=$$({PRINT_ID}); n=0; while :; do n=$$((n+1)); read now rest </proc/uptime; echo $$id $$n $$now >>/data/writes; sleep 0.05; done"]
     volumes: ["drive:shared/%s:/data"]
 """
 NO_PULL = "    pull_policy: never\n"  # A line of a service. Else its deploy waits five seconds for a registry that is not there.

@@ -19,6 +19,8 @@ from conftest import ROOT, _end_with_parent, need_test_hosts, stands_still, wait
 SCRIPT = str(ROOT / "tests/containers/support/docker_host.sh")
 GROUPS = pathlib.Path("/sys/fs/cgroup")
 IMAGE = "clouduler/test:1"
+# A shell command that prints its container's short ID. The host name does not identify a container, because a replacement has the same.
+PRINT_ID = "grep -om1 'containers/[0-9a-f]*/hostname' /proc/self/mountinfo | cut -c12-23"
 PATIENCE_SEC = 120  # Beside other work on one slow disk dockerd takes a minute to start.
 _numbers = itertools.count(1)
 

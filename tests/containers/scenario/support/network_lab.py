@@ -15,13 +15,13 @@ import time
 
 from conftest import wait_for
 from container_cluster import ContainerCluster
-from docker_host import IMAGE, Network, run
+from docker_host import IMAGE, PRINT_ID, Network, run
 
 SETTINGS = {"probe_interval": "1s", "fence_timeout": "4s", "node_timeout": "8s", "stop_grace": "1s"}
 UPSTREAM_ADDRESS = "192.0.2.77"  # What the hosts' own resolver returns for every name below .test.
 
-# Serves its host name at /, and the client's address at /cgi-bin/peer. It is healthy while /www/index.html exists.
-WEB_COMMAND = ("mkdir -p /www/cgi-bin; hostname >/www/index.html; "
+# Serves its short ID at /, and the client's address at /cgi-bin/peer. It is healthy while /www/index.html exists.
+WEB_COMMAND = (f"mkdir -p /www/cgi-bin; {PRINT_ID} >/www/index.html; "
                "printf '#!/bin/sh\\necho\\necho $$REMOTE_ADDR' >/www/cgi-bin/peer; chmod +x /www/cgi-bin/peer; "
                "exec httpd -f -p 0.0.0.0:80 -h /www")
 HEALTHCHECK = {"test": ["CMD", "test", "-e", "/www/index.html"], "interval": "1s", "retries": 1}
@@ -71,7 +71,7 @@ class Container:
     id: str
 
     @property
-    def hostname(self):
+    def short_id(self):
         return self.id[:12]
 
     def inspect(self):
