@@ -11,7 +11,7 @@ const MEANINGS: Record<FieldName, string> = {
   probe_interval: "How often the leader probes each node",
   fence_timeout: "Time without quorum before a node stops its containers",
   node_timeout: "Time without a probe response before a node's instances move",
-  stop_grace: "Default time for a container to stop before it is killed",
+  stop_grace: "Default time for a container to stop before it is killed. Until you set it, stacks with the compose defaults have 10s",
   drive_timeout: "How long containers keep running while a drive stalls on all nodes",
 }
 

@@ -12,7 +12,7 @@ export function InstanceTable({ instances, empty }: { instances: Instance[], emp
       { title: "node", show: one => one.node && <a href={linkTo("nodes", one.node)}>{one.node}</a> },
       { title: "image", kind: "wide", show: one => one.image && <code>{one.image}</code> },
       { title: "age", kind: "number", show: one => one.placed_at && ageText(one.placed_at) },
-      { title: "restarts", kind: "number", show: one => one.restarts || "" },
+      { title: "restarts", kind: "number", show: one => (one.total_restarts ?? one.restarts) || "" },
       { title: "reason", kind: "wide", show: one => one.why },
     ]} />
 }

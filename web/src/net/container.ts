@@ -39,6 +39,9 @@ export interface Instance {
   container: string | null
   why: string | null
   restarts: number
+  /** Unlike `restarts`, it is not reset after a stable period. Earlier releases do not report it. */
+  total_restarts?: number
+  oom_killed?: boolean
   exit_code: number | null
   seen_at: string | null
   image: string | null

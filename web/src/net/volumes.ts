@@ -48,7 +48,7 @@ export function volumePath(volume: Volume): string {
 }
 
 export interface VolumeBackup {
-  state: "off" | "unset" | "paused" | "pending" | "ok" | "failed" | "overdue"
+  state: "off" | "unset" | "paused" | "pending" | "ok" | "incomplete" | "failed" | "overdue"
   method: string
   last_at: string | null
   error: string | null

@@ -11,7 +11,7 @@ const QUOTAS_EVERY_MS = 15_000
 const QUOTAS_TIMEOUT_MS = 40_000
 
 const TONES: Record<VolumeBackup["state"], Tone> = {
-  off: "plain", unset: "wait", paused: "wait", pending: "plain", ok: "good", failed: "bad", overdue: "bad",
+  off: "plain", unset: "wait", paused: "wait", pending: "plain", ok: "good", incomplete: "bad", failed: "bad", overdue: "bad",
 }
 
 function LastBackup({ backup }: { backup?: VolumeBackup }) {
