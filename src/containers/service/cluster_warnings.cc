@@ -10,7 +10,8 @@
 namespace drivers {
 
 ports::Task<void> log_cluster_warnings(ContainerService& node,
-                                       std::function<void(const std::string&)> log) {
+                                       std::function<void(const std::string&)> log,
+                                       OwnWarning own) {
   std::set<std::string> logged;
   for (;;) {
     const container::StatePtr view = node.view();
@@ -21,6 +22,10 @@ ports::Task<void> log_cluster_warnings(ContainerService& node,
       for (auto& warning : disk_warnings(*view)) now.insert(warning);
       for (auto& warning : network_warnings(*view)) now.insert(warning);
       now.insert(view->ceph.warnings.begin(), view->ceph.warnings.end());
+    }
+    // Until it has its own row, a new node's view has the settings of the cluster's past.
+    if (view->nodes.contains(node.status().self)) {
+      if (auto warning = own(*view)) now.insert(std::move(*warning));
     }
     for (const std::string& warning : now) {
       if (!logged.contains(warning)) log(warning);

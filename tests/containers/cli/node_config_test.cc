@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "containers/model/state/format.h"
+
 namespace app {
 namespace {
 
@@ -43,6 +45,36 @@ drives:
       .drives = {{"fast", {"/srv/fast", false, {}}},
                  {"shared", {"/etc/c/mnt/shared", true, {"/bin/shut-out", "nfs1"}}}}};
   EXPECT_EQ(*config, expected);
+}
+
+TEST(NodeConfigTest, TheFailoverBlockHasTheRulesOfTheSettings) {
+  const auto with = [](const std::string& keys) {
+    return "node: {name: a}\nfailover: {" + keys + "}";
+  };
+  EXPECT_THAT(refusal(with("fence_timeout: 30s")),
+              HasSubstr("must be shorter than failover.node_timeout (30s)"));
+  EXPECT_THAT(refusal(with("probe_interval: 15s")),
+              HasSubstr("must be shorter than failover.fence_timeout"));
+  EXPECT_THAT(refusal(with("stop_grace: 11m")), HasSubstr("from 1ms to 10m"));
+  EXPECT_THAT(refusal(with("stop_grace: 0s")), HasSubstr("from 1ms to 10m"));
+  EXPECT_THAT(refusal(with("node_timeout: 30")), HasSubstr("c.yaml:2: failover.node_timeout: "));
+  EXPECT_THAT(refusal(with("node_timout: 30s")), HasSubstr("unknown key"));
+}
+
+TEST(NodeConfigTest, OnlyTheFailoverKeysOfTheFileAreComparedWithTheCluster) {
+  const NodeConfig config =
+      parse_node_config("node: {name: a}\nfailover: {node_timeout: 1m, stop_grace: 30s}", "c.yaml")
+          .value();
+  container::State state;
+  state.cluster.format_level = container::kNewestFormat;
+  state.settings = config.failover.value();
+  EXPECT_TRUE(state.settings.is_stop_grace_set);
+  state.settings.probe_interval_ms = 1'000;
+  EXPECT_EQ(find_failover_difference(config, state), std::nullopt);
+  state.settings = {};
+  EXPECT_THAT(
+      find_failover_difference(config, state).value_or(""),
+      HasSubstr("`clouduler settings set failover.node_timeout=1m failover.stop_grace=30s`"));
 }
 
 TEST(NodeConfigTest, ANameIsEnough) {

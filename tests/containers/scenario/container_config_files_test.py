@@ -67,6 +67,36 @@ def test_an_existing_node_still_starts_with_a_literal_variable_in_its_path(tmp_p
         daemon.wait()
 
 
+FAILOVER = """\
+failover:
+  node_timeout: 30s    # unreachable for this long, work is rescheduled
+  fence_timeout: 15s   # no quorum for this long, local containers stop
+  probe_interval: 5s   # how often the leader probes
+  stop_grace: 30s      # default time a container gets to stop cleanly
+"""
+
+
+@pytest.mark.parametrize("timeout", ["30s", "40s"])
+def test_the_failover_block_is_a_new_clusters_settings_and_a_later_difference_is_logged(tmp_path, timeout):
+    api = f"127.0.0.1:{free_port()}"
+    config = f"node: {{name: a, address: 'localhost:{free_port()}'}}\napi: {{listen: '{api}'}}\ndocker: {{socket: none}}\n"
+    done = init(tmp_path, config + FAILOVER.replace("node_timeout: 30s", f"node_timeout: {timeout}"))
+    assert done.returncode == 0, done.stderr
+    log = tmp_path / "daemon.log"
+    with log.open("w") as output:
+        daemon = subprocess.Popen([BINARY, "daemon"], cwd=tmp_path, env=ENV, stderr=output)
+    try:
+        wait_for("the daemon to start", lambda: "started:" in log.read_text())
+        wait_for("the node's row", lambda: requests.get(f"http://{api}/v1/nodes/a", timeout=20).json().get("name") == "a")
+        assert requests.get(f"http://{api}/v1/settings/failover", timeout=20).json()["node_timeout"] == timeout
+        assert "apply only to a new cluster" not in log.read_text()
+        assert clouduler(tmp_path, "settings", "set", "--api", f"http://{api}", "failover.node_timeout=50s").returncode == 0
+        wait_for("the warning", lambda: f"`clouduler settings set failover.node_timeout={timeout}`" in log.read_text())
+    finally:
+        daemon.kill()
+        daemon.wait()
+
+
 SERVICE = "services: {app: {image: busybox}}\n"
 
 

@@ -395,7 +395,11 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   }
   CO_TRY_VOID(co_await node_->start());
   ports::spawn(logic_.get_executor(), peers_->run_renewal(options_.config.data_dir));
-  ports::spawn(logic_.get_executor(), drivers::log_cluster_warnings(*node_, node_->log_warning));
+  const drivers::OwnWarning difference = [this](const container::State& view) {
+    return find_failover_difference(options_.config, view);
+  };
+  ports::spawn(logic_.get_executor(),
+               drivers::log_cluster_warnings(*node_, node_->log_warning, difference));
 
   drivers::ContainerApiOptions api;
   api.modules = modules_->set();

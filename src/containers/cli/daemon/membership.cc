@@ -152,7 +152,8 @@ container::FoundCluster founding_command(const NodeConfig& config,
           .key = adapters::fingerprint_of(*public_key),
           .at_ms = at_ms,
           .format_level = container::kNewestFormat,
-          .network = container::new_cluster_network_settings()};
+          .network = container::new_cluster_network_settings(),
+          .failover = config.failover};
 }
 
 core::Result<adapters::NodeIdentity> join_cluster(const NodeConfig& config,

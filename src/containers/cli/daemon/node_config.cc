@@ -17,6 +17,7 @@
 #include "containers/model/compose/keys/keys.h"
 #include "containers/model/compose/syntax/plain_text.h"
 #include "containers/model/compose/syntax/yaml.h"
+#include "containers/model/state/features.h"
 #include "containers/model/state/names.h"
 #include "containers/model/storage/ceph_row.h"
 
@@ -193,11 +194,40 @@ constexpr yaml::Key<NodeConfig> kImageKeys[] = {
     {"cleanup_min_age", read_cleanup_min_age},
 };
 
+using container::FailoverSettings;
+
+template <std::uint64_t FailoverSettings::*Field>
+void read_failover_duration(const yaml::Place& place, NodeConfig& into) {
+  const std::string text = yaml::read_text_or_number(place);
+  const auto ms = core::parse_duration_ms(text);
+  if (!ms) return place.refuse(yaml::shown(text) + " " + ms.error().context);
+  (*into.failover).*Field = *ms;
+  into.failover_keys.emplace(place.key());
+}
+
+constexpr yaml::Key<NodeConfig> kFailoverKeys[] = {
+    {"node_timeout", read_failover_duration<&FailoverSettings::node_timeout_ms>},
+    {"fence_timeout", read_failover_duration<&FailoverSettings::fence_timeout_ms>},
+    {"probe_interval", read_failover_duration<&FailoverSettings::probe_interval_ms>},
+    {"stop_grace", read_failover_duration<&FailoverSettings::stop_grace_ms>},
+};
+
+void read_failover(const yaml::Place& place, NodeConfig& into) {
+  FailoverSettings& settings = into.failover.emplace();
+  read_map(place, kFailoverKeys, into);
+  settings.is_stop_grace_set =
+      into.failover_keys.contains("stop_grace") && !has_explicit_grace(settings);
+  if (const auto valid = check(settings); !valid) {
+    place.say_of_key(yaml::Severity::error, valid.error().context);
+  }
+}
+
 constexpr yaml::Key<NodeConfig> kKeys[] = {
     {"node", [](const yaml::Place& place, NodeConfig& into) { read_map(place, kNodeKeys, into); }},
     {"api", read_api},
     {"docker",
      [](const yaml::Place& place, NodeConfig& into) { read_map(place, kDockerKeys, into); }},
+    {"failover", read_failover},
     {"fence",
      [](const yaml::Place& place, NodeConfig& into) { read_map(place, kFenceKeys, into); }},
     {"drives",
@@ -288,6 +318,31 @@ core::Result<NodeConfig> read_node_config(const std::string& file) {
     config.drives.try_emplace(container::kCephDrive, storage_drive_config());
   }
   return config;
+}
+
+std::optional<std::string> find_failover_difference(const NodeConfig& config,
+                                                    const container::State& state) {
+  if (!config.failover) return std::nullopt;
+  const auto written = named_values(*config.failover);
+  const auto live = named_values(state.settings);
+  // Some stacks have another default, so the default differs from the same explicit value.
+  const bool is_default_grace =
+      state.cluster.supports(container::feature::kOneGrace) && !has_explicit_grace(state.settings);
+  std::vector<std::string> in_effect;
+  std::vector<std::string> assignments;
+  for (std::size_t i = 0; i < written.size(); ++i) {
+    const std::string name = written[i].first;
+    const std::string value =
+        name == "stop_grace" && is_default_grace ? container::kDefaultGraceText : live[i].second;
+    if (!config.failover_keys.contains(name) || written[i].second == value) continue;
+    in_effect.push_back(fmt::format("failover.{}={}", name, value));
+    assignments.push_back(fmt::format("failover.{}={}", name, written[i].second));
+  }
+  if (assignments.empty()) return std::nullopt;
+  return fmt::format(
+      "the failover settings in clouduler.yaml apply only to a new cluster, and this cluster has "
+      "{}; run `clouduler settings set {}`, or change the file and restart the daemon",
+      fmt::join(in_effect, " "), fmt::join(assignments, " "));
 }
 
 }  // namespace app

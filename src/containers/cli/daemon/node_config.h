@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,7 +11,7 @@
 #include "base/core/result.h"
 #include "containers/adapters/ceph/ceph_options.h"
 #include "containers/model/images/image_cleanup.h"
-#include "containers/model/state/node_facts.h"
+#include "containers/model/state/state.h"
 
 namespace app {
 
@@ -49,6 +50,9 @@ struct NodeConfig {
   /// refuses them. An existing node may depend on their literal meaning, and only logs them.
   std::vector<std::string> mistakes = {};
   container::CleanupPolicy image_cleanup = {};
+  /// The first settings of a cluster that this node creates. None: the defaults.
+  std::optional<container::FailoverSettings> failover = std::nullopt;
+  std::set<std::string> failover_keys = {};  // The settings that the file names.
   bool operator==(const NodeConfig&) const = default;
 };
 
@@ -62,5 +66,10 @@ core::Result<NodeConfig> parse_node_config(std::string_view text, const std::str
 ///
 /// invalid: the same, or the file cannot be read.
 core::Result<NodeConfig> read_node_config(const std::string& file);
+
+/// A warning if the file's `failover` settings differ from the cluster's, which are the ones in
+/// effect.
+std::optional<std::string> find_failover_difference(const NodeConfig& config,
+                                                    const container::State& state);
 
 }  // namespace app
