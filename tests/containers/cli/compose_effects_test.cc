@@ -235,7 +235,9 @@ TEST(ComposeEffectsTest, AMemoryReservationThatDockerWouldRefuseIsNotSent) {
     ServiceSpec service;
     service.reservations.memory_bytes = reservation;
     service.limits.memory_bytes = limit;
-    const Json body = Json::parse(adapters::create_body(config_of({}, service)));
+    container::StackSpec stack;
+    stack.services[service.name] = service;
+    const Json body = Json::parse(adapters::create_body(config_of(stack, service)));
     return body.at("HostConfig").value("MemoryReservation", std::uint64_t{0});
   };
   constexpr std::uint64_t kMiB = 1 << 20;

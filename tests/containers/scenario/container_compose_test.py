@@ -57,7 +57,8 @@ def test_a_service_that_is_renamed_finds_its_volume(cluster, tmp_path):  # noqa:
     home = cluster.wait_running("renamed.db.1")
     cluster.first.put(f"/v1/nodes/{home}", {"availability": "paused"})
     try:
-        cluster.deploy("renamed", COUNTER % "pg")
+        assert "--force" in cluster.first.put("/v1/stacks/renamed", {"compose": COUNTER % "pg"}, status=409)["message"]
+        cluster.first.put("/v1/stacks/renamed", {"compose": COUNTER % "pg", "force": True})
         assert "volumes are on another node" in cluster.first.instance("renamed.pg.1")["why"]
     finally:
         cluster.first.put(f"/v1/nodes/{home}", {"availability": "active"})

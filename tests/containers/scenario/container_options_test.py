@@ -118,7 +118,8 @@ def test_memory_reservations_reach_docker_and_omitted_health_values_come_from_th
     if json.loads(docker("info", "--format", "{{.MemoryLimit}}")):
         assert (app["HostConfig"]["MemoryReservation"], tiny["HostConfig"]["MemoryReservation"]) == (32 << 20, 0)
     else:  # Without a memory controller, Docker discards each reservation that it receives and returns a warning.
-        assert re.findall("container (.*) with a warning: .* memory soft limit", cluster.first.output()) == ["shop-app-1"]
+        # A node creates its first container twice, to learn Docker's logging defaults.
+        assert set(re.findall("container (.*) with a warning: .* memory soft limit", cluster.first.output())) == {"shop-app-1"}
     assert app["Config"]["Hostname"] == "shop"
     assert "compose.override.yaml is not applied" in printed and '"1m" counts only for placement' in printed
 

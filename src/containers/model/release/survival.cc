@@ -188,7 +188,7 @@ bool replaces_running(const State& before, const State& after, const InstanceKey
   return std::ranges::any_of(stack_instances(before, key.stack), [&](const auto& old) {
     const NodeRow* node = find_node(before, old.second.node);
     if (!has_running_container(old.second.seen) || node == nullptr || !node->is_reachable ||
-        node->availability == Availability::drained) {
+        !node->facts.has_engine || node->availability == Availability::drained) {
       return false;
     }
     const bool is_gone = !after.instances.contains(old.first);

@@ -86,8 +86,8 @@ TEST_F(GitBranchTest, ARepositoryOfSomebodyElseCanDoNoHarm) {
   EXPECT_THAT(read().error().context, HasSubstr("passwords: links are not allowed"));
   tests::make_git_tree_bomb(branch_.url, branch_.name, 40);
   EXPECT_EQ(read().error().code, core::Errc::limit);
-  tests::rewrite_git_branch(branch_.url, branch_.name, "huge", std::string(17 << 20, 'x'));
-  EXPECT_THAT(read().error().context, HasSubstr("huge: the file (17825792 bytes)"));
+  tests::rewrite_git_branch(branch_.url, branch_.name, "huge", std::string(129 << 20, 'x'));
+  EXPECT_THAT(read().error().context, HasSubstr("huge: the file (135266304 bytes)"));
 }
 
 TEST(TextPatchTest, ItShowsLinesAsGitDoes) {

@@ -23,7 +23,7 @@ using testing::AllOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-ServiceSpec reader(const std::string& name, const std::string& path) {
+ServiceSpec path_reader(const std::string& name, const std::string& path) {
   ServiceSpec service = tests::writer(name, path);
   service.mounts.front().read_only = true;
   return service;
@@ -87,7 +87,7 @@ class GroupTest : public testing::Test {
 };
 
 TEST_F(GroupTest, WritersAndAllReplicasOfAReaderShareANode) {
-  ServiceSpec nginx = reader("nginx", "app/static");
+  ServiceSpec nginx = path_reader("nginx", "app/static");
   nginx.replicas = 2;
   world_.deploy("shop", grouped({nginx, tests::service("other"), tests::writer("web", "app"),
                                  tests::writer("worker", "app")}));
@@ -96,7 +96,7 @@ TEST_F(GroupTest, WritersAndAllReplicasOfAReaderShareANode) {
 }
 
 TEST_F(GroupTest, NoMemberStartsElsewhereUntilEveryMemberHasStopped) {
-  world_.deploy("shop", grouped({reader("nginx", "a"), tests::writer("web", "a")}));
+  world_.deploy("shop", grouped({path_reader("nginx", "a"), tests::writer("web", "a")}));
   world_.place("shop.web.1", 1);
   EXPECT_FALSE(can_place("shop.nginx.1", 2));
   world_.place("shop.nginx.1", 1);
@@ -120,7 +120,7 @@ TEST_F(GroupTest, AWriterWaitsForTheOneThatADeployRemovesEvenOnItsNode) {
 }
 
 TEST_F(GroupTest, AFailoverWaitsForTheLongestGraceAndTakesACompletedJobAlong) {
-  ServiceSpec slow = reader("slow", "a");
+  ServiceSpec slow = path_reader("slow", "a");
   slow.stop_grace_ms = 60'000;
   world_.deploy("shop", grouped({tests::writer("init", "a"), slow, tests::writer("web", "a")}));
   for (const char* instance : {"shop.init.1", "shop.slow.1", "shop.web.1"}) {
@@ -134,7 +134,7 @@ TEST_F(GroupTest, AFailoverWaitsForTheLongestGraceAndTakesACompletedJobAlong) {
 }
 
 TEST_F(GroupTest, OptingInBringsAReaderToItsWriterWithoutRestartingTheWriter) {
-  const std::vector services{reader("nginx", "a"), tests::writer("web", "a")};
+  const std::vector services{path_reader("nginx", "a"), tests::writer("web", "a")};
   StackSpec earlier = grouped(services);
   earlier.resolved.reset();
   world_.deploy("shop", earlier);
@@ -247,14 +247,24 @@ TEST_F(GroupTest, AReplacementThatFitsNowhereIsRefused) {
   EXPECT_TRUE(checked()) << "nothing runs yet";
   report("shop.web.1", RunState::running);
   EXPECT_THAT(checked().error().context, AllOf(HasSubstr("== typo"), HasSubstr("--force")));
+
+  // A daemon that has just started has not reached Docker yet, and its reports are outdated.
+  web.constraints.clear();
+  web.image += "-next";
+  for (const std::uint32_t node : {1U, 2U, 3U}) {
+    NodeFacts facts = state().nodes.at(core::NodeId{node}).facts;
+    facts.has_engine = false;
+    world_.apply(DescribeNode{world_.life(node), facts});
+  }
+  EXPECT_TRUE(checked());
 }
 
 TEST_F(GroupTest, TheStateAndTheCommandsOfLevel11KeepTheirEncoding) {
-  ServiceSpec nginx = reader("nginx", "a");
+  ServiceSpec nginx = path_reader("nginx", "a");
   Mount& zone = nginx.mounts.emplace_back();
   zone.kind = MountKind::bind;
   zone.host_path = HostPath::system;
-  StackSpec spec = grouped({nginx, tests::writer("web", "a"), reader("remote", "a")});
+  StackSpec spec = grouped({nginx, tests::writer("web", "a"), path_reader("remote", "a")});
   spec.services.at("remote").reads_remotely = true;
   spec.resolved->instance_folder = "shared/shop";
   DeployStack deploy = tests::deploying("shop", spec);

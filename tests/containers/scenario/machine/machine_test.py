@@ -82,6 +82,7 @@ def test_cgroup_limits_throttle_and_kill(lab):
     lab.guest.sh("dmesg --clear; echo >/proc/$(pgrep --full '^sh .*mkfifo')/root/dev/grow")
     lab.wait("the OOM kill", lambda: lab.guest.sh("dmesg | grep 'Memory cgroup out of memory: Killed process .*(dd)'"))
     lab.wait("the restart", lambda: lab.exec("limited", "grep -a mkfifo /proc/1/cmdline"))
+    lab.wait("the report", lambda: [one for one in lab.admin.json("instance ls")["instances"] if one["oom_killed"]])
 
 
 def test_the_loss_of_the_mds_and_the_monitor_restarts_no_writer(lab):

@@ -51,13 +51,13 @@ def test_docker_stop_keeps_a_container_stopped_and_a_restart_of_docker_does_not(
     cluster.remove("manual")
 
 
-def test_a_container_that_runs_out_of_memory_is_reported(cluster):
-    cluster.deploy("oom", json.dumps({"services": {"app": web(
-        on="a", command=["sh", "-c", "sleep 1; exec tail /dev/zero"], mem_limit="16m", memswap_limit="16m")}}))
-    instance = wait_for("the report", lambda: (one := cluster.first.instance("oom.app.1"))["oom_killed"] and one, PATIENCE_SEC)
-    assert instance["total_restarts"] >= 1
-    assert instance["last_exit_code"] == 137
-    cluster.remove("oom")
+def test_a_crash_is_still_reported_after_the_container_has_recovered(cluster):
+    cluster.up("crash", {"app": web(on="a")})
+    cluster.container("crash.app.1").exec("killall -9 httpd")
+    instance = wait_for("the recovery", lambda: (one := cluster.first.instance("crash.app.1"))["total_restarts"] and
+                        one["state"] == "running" and one, PATIENCE_SEC)
+    assert (instance["total_restarts"], instance["last_exit_code"], instance["oom_killed"]) == (1, 137, False)
+    cluster.remove("crash")
 
 
 def test_the_users_of_a_host_path_go_to_the_node_with_its_data(cluster, tmp_path):

@@ -18,7 +18,7 @@ using ports::Task;
 
 namespace {
 
-constexpr core::Time kCheckInterval = std::chrono::seconds(10);
+constexpr core::Time kImageUpkeepInterval = std::chrono::seconds(10);
 
 Result<std::uint64_t> byte_count_in(const ApiJson& body, const char* name) {
   const auto field = body.find(name);
@@ -74,7 +74,7 @@ Task<void> ImagesModule::run() {
   ports::Timers& timers = context_.timers;
   for (core::Time cleaned_at = timers.now();;) {
     co_await disks_.check();
-    co_await timers.sleep_until(timers.now() + std::min(kCheckInterval, cleaner_.interval()));
+    co_await timers.sleep_until(timers.now() + std::min(kImageUpkeepInterval, cleaner_.interval()));
     exchange_.expire();
     uploads_.expire();
     if (timers.now() < cleaned_at + cleaner_.interval()) continue;
