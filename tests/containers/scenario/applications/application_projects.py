@@ -14,7 +14,8 @@ from fresh_system import ROOTS
 from storage_lab import in_parallel
 
 FOLDER = pathlib.Path(__file__).parent
-PAUSE_SEC = 1  # Between the writes of one thread. All clients together must leave CPU time for Ceph.
+BUSY_PAUSE_SEC = 1  # Between the writes of one thread. All clients together must leave CPU time for Ceph.
+IDLE_PAUSE_SEC = 6  # Between the faults. Each further file prolongs the checks, the backup and the restore.
 
 Write = collections.namedtuple("Write", "id store port host sent acknowledged")
 
@@ -81,7 +82,7 @@ class Client:
     """Writes through every host, so it would also reach an old container that still runs beside its successor."""
 
     def __init__(self, project, hosts):
-        self.project, self.writes = project, []
+        self.project, self.writes, self.is_busy = project, [], False
         self.targets = [(store, port) for store in project.stores for port in store.ports]
         self._ids, self._closed = itertools.count(), threading.Event()
         self._threads = [threading.Thread(target=self._run, args=(host,), daemon=True) for host in hosts]
@@ -90,8 +91,11 @@ class Client:
 
     def _run(self, host):
         for store, port in itertools.cycle(self.targets):
-            if self._closed.wait(PAUSE_SEC):
-                return
+            for _ in range(IDLE_PAUSE_SEC // BUSY_PAUSE_SEC):
+                if self._closed.wait(BUSY_PAUSE_SEC):
+                    return
+                if self.is_busy:
+                    break
             id, sent = f"{self.project.name}-{next(self._ids)}", time.time()
             with (contextlib.suppress(OSError, http.client.HTTPException),
                   contextlib.closing(http.client.HTTPConnection(host.address, port, timeout=10)) as connection):

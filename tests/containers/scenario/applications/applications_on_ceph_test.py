@@ -8,6 +8,7 @@ import math
 import os
 import re
 import shutil
+import threading
 import time
 import traceback
 
@@ -21,6 +22,8 @@ pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(2700)]
 SET_UP_BACKUPS = """head -c 24 /dev/urandom | base64 >restic-password
     clouduler volume backup-setup /mnt/nas/volumes --create --password-file restic-password
     clouduler settings set volume_backups.interval=off"""
+# The cluster runs one backup at a time, but each waiting command would start restic, whose key derivation needs much CPU time.
+ONE_BACKUP = threading.Lock()
 
 
 class Application:
@@ -78,17 +81,20 @@ class Application:
         assert set(self.nodes(hosts)) == {target.name}
 
     def wait_writes(self, hosts, since):
-        """Returns the time by which every store had acknowledged a write through each of its ports."""
+        """Makes the client busy. Returns the seconds from `since` until each store had acknowledged a write through each port."""
+        self.client.is_busy = True
+
         def last():
             writes = self.client.first_writes(hosts, since)
             time.sleep(0.5)
             return len(writes) == len(self.client.targets) and max(write.acknowledged for write in writes.values())
-        return wait_for(f"{self.name} to acknowledge writes", last, TIMEOUT_SEC)
+        return wait_for(f"{self.name} to acknowledge writes", last, TIMEOUT_SEC) - since
 
     def check(self, hosts, since=None):
         """Returns the seconds from `since` until the application acknowledged writes again."""
         since = since or time.time()
-        seconds = self.wait_writes(hosts, since) - since
+        seconds = self.wait_writes(hosts, since)
+        self.client.is_busy = False
         self.wait_up(hosts)
         self.nodes(hosts)
         for store in self.project.stores:
@@ -116,8 +122,10 @@ class Application:
 
     def back_up_and_restore(self, hosts):
         """Writes from after the backup must disappear. Otherwise a volume that the backup omits would pass."""
-        host, began = hosts[0], time.time()
-        host.sh(f"clouduler volume backup --stack {self.name}", timeout=900)
+        host = hosts[0]
+        with ONE_BACKUP:
+            began = time.time()
+            host.sh(f"clouduler volume backup --stack {self.name}", timeout=900)
         saved = time.time()
         self.check(hosts)
         later = {write.id for write in list(self.client.writes) if write.sent > saved}
@@ -164,6 +172,7 @@ class Applications:
         """Takes away the host that has the data of all applications. Both other hosts can take over."""
         others = self.lab.others(host)
         self.each(f"move to {host.name}", Application.gather, [host, *others])
+        self.each("writes", Application.wait_writes, self.hosts, time.time())
         begin()
         self.each(f"{what} of {host.name}", Application.check, others, time.time())
         end()
