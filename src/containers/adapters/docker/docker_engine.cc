@@ -37,6 +37,8 @@ constexpr const char* kRotatedLogSize = "20m";
 constexpr const char* kRotatedLogFiles = "5";
 // Docker's logging defaults change only when it restarts. This spares a deploy most of the checks.
 constexpr core::Time kLogDefaultsAge = std::chrono::seconds(10);
+// Longer than a removal and a list together can take.
+constexpr core::Time kDiscardedAge = 2 * (ports::kChangeLimit + ports::kLookLimit);
 
 // A list of events that says nothing for so long may be one that hangs: whoever waits looks again.
 constexpr core::Time kEventPatience = std::chrono::minutes(5);
@@ -75,7 +77,9 @@ Task<Result<std::vector<ports::ContainerSeen>>> DockerEngine::list(std::string l
   std::string target = "/containers/json?all=1";
   if (!label.empty()) target += "&filters=" + filters(label, value);
   CO_TRY(const std::string body, co_await api_.get(std::move(target)));
-  co_return containers_of(body, clock_.wall_now());
+  CO_TRY(std::vector<ports::ContainerSeen> listed, containers_of(body, clock_.wall_now()));
+  std::erase_if(listed, [this](const auto& one) { return discarded_.contains(one.id); });
+  co_return listed;
 }
 
 Task<Result<std::string>> DockerEngine::past_events(std::string filters) {
@@ -167,7 +171,7 @@ Task<Result<std::string>> DockerEngine::create(ports::ContainerConfig config) {
     const auto created = co_await api_.ask(HttpMethod::get, "/containers/" + encoded(id) + "/json",
                                            std::string(), ports::kLookLimit);
     if (created && !has_unlimited_log(created->body)) co_return id;
-    const auto removed = co_await remove(id);
+    const auto removed = co_await discard(id);
     if (!removed) co_return fail(Errc::unknown, removed.error().context);
     CO_TRY_VOID(created);
     if (is_default) unrotated_until_ = clock_.now() + kLogDefaultsAge;
@@ -215,11 +219,20 @@ Task<Result<std::string>> DockerEngine::create_as_given(ports::ContainerConfig c
     const auto joined = co_await api_.tell(HttpMethod::post, std::move(where), std::move(how), 200,
                                            ports::kChangeLimit);
     if (joined) continue;
-    const auto removed = co_await remove(id);
+    const auto removed = co_await discard(id);
     if (!removed) co_return fail(Errc::unknown, joined.error().context);
     co_return tl::unexpected(joined.error());
   }
   co_return id;
+}
+
+Task<Result<void>> DockerEngine::discard(std::string id) {
+  const core::Time now = clock_.now();
+  std::erase_if(discarded_, [now](const auto& one) { return now - one.second > kDiscardedAge; });
+  discarded_[id] = now;
+  const auto removed = co_await remove(id);
+  if (!removed) discarded_.erase(id);  // The caller of create() finds it in the list.
+  co_return removed;
 }
 
 Task<Result<void>> DockerEngine::start(std::string id) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -59,6 +60,9 @@ class DockerEngine final : public ports::ContainerEngine {
 
  private:
   ports::Task<core::Result<std::string>> create_as_given(ports::ContainerConfig config);
+  /// Removes a container that create() does not return, and hides it from list(). During its
+  /// removal it would look like a container that has run and exited with code 0.
+  ports::Task<core::Result<void>> discard(std::string id);
   ports::Task<core::Result<void>> fetch(std::string image);
   /// Sends the stop signal, and SIGKILL after `grace`. Returns once the process has exited.
   ports::Task<core::Result<void>> terminate(std::string id, std::string signal, core::Time grace);
@@ -73,6 +77,7 @@ class DockerEngine final : public ports::ContainerEngine {
   const std::string config_path_;
   AsioTimers clock_;
   core::Time unrotated_until_{};  // Until then, Docker's default log is known to have no limit.
+  std::map<std::string, core::Time> discarded_;  // By container ID.
   VolumeGrowth growth_{api_, clock_};
   std::weak_ptr<bool> network_turn_;  // Held by the frame that makes a network.
   std::uint64_t events_since_ns_;     // Later ones were not told yet. Docker keeps the last 256.

@@ -32,6 +32,14 @@ def test_a_moved_container_keeps_its_host_name_and_its_address(cluster):
     cluster.remove("names")
 
 
+def test_the_check_of_dockers_logging_defaults_is_not_taken_for_an_exit(cluster):
+    """An explicit driver makes the node create each container twice, while it lists the others."""
+    services = {f"app{number}": web(on="a", network_mode="none", logging={"driver": "json-file"}) for number in range(16)}
+    cluster.up("checked", services)
+    assert [one["total_restarts"] for one in cluster.instances("checked")] == [0] * len(services)
+    run_cli(cluster, "stack", "rm", "checked", "--wait")
+
+
 def test_docker_stop_keeps_a_container_stopped_and_a_restart_of_docker_does_not(cluster):  # Q70
     cluster.up("manual", {"stopped": web(on="b"), "other": web(on="b")})
     stopped, other = cluster.container("manual.stopped.1"), cluster.container("manual.other.1")

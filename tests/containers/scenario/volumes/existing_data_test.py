@@ -131,7 +131,7 @@ def test_existing_volumes_are_adopted_on_their_nodes_despite_a_default_drive(clu
 
 def test_deleting_the_local_driver_keeps_the_volume(cluster, default_drive):
     services = {"db": idle_service("data:/data")}
-    cluster.deploy_file("local", services, volumes={"data": {"driver": "local"}})
+    cluster.deploy_file("local", services, "--failover-defaults=false", volumes={"data": {"driver": "local"}})
     cluster.mark("local.db.1", "/data")
     before = cluster.container("local.db.1")
     [line] = volume_lines(cluster.deploy_file("local", services, "--dry-run"))
