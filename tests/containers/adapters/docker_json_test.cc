@@ -99,6 +99,17 @@ TEST(DockerEventsTest, WhoWasToldToStopDidNotEndByItself) {
   EXPECT_TRUE(endings_in(many, {"a"}).empty());
 }
 
+TEST(DockerEventsTest, AStopWhileDockerStartsIsNotAClientsRequest) {
+  const std::string stop = R"({"Action":"kill","Actor":{"ID":"a","Attributes":{"signal":"15"}}}
+{"Action":"die","Actor":{"ID":"a"}}
+{"Action":"stop","Actor":{"ID":"a"}}
+)";
+  const std::string other = R"({"Action":"exec_start: true","Actor":{"ID":"b"}}
+)";
+  EXPECT_EQ(endings_in(stop + other, {"a"}).at("a"), ports::EndedBy::engine);
+  EXPECT_EQ(endings_in(other + stop, {"a"}).at("a"), ports::EndedBy::stop_request);
+}
+
 TEST(DockerEventsTest, AnExitThatIsListedBeforeItsEventIsNotBlamedOnDocker) {
   const std::string events =
       R"({"Action":"start","Actor":{"ID":"a","Attributes":{}},"timeNano":1}

@@ -99,6 +99,8 @@ Task<Result<std::map<std::string, ports::EndedBy>>> DockerEngine::endings(
                              {"event", {"start", "kill", "die", "stop", "oom"}}};
   CO_TRY(const std::string events, co_await past_events(encoded(which.dump())));
   endings = endings_in(events, ids);
+  // Only the events of other containers may show that a client has requested the stop.
+  std::erase_if(endings, [](const auto& one) { return one.second == ports::EndedBy::engine; });
   if (endings.size() == ids.size()) co_return endings;
   CO_TRY(const std::string all, co_await past_events(std::string()));
   endings.merge(endings_in(all, ids));

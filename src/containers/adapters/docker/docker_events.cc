@@ -55,11 +55,14 @@ std::map<std::string, EndedBy> endings_in(const std::string& events,
   std::set<std::string> died;
   std::set<std::string> stopped;
   std::set<std::string> starved;
+  // After a crash, Docker stops the remaining containers before it serves any request.
+  bool is_serving = false;
   for (const Json& event : parse_events(events)) {
     const Json& actor = event["Actor"];
     const std::string id = actor.value("ID", "");
-    if (std::find(ids.begin(), ids.end(), id) == ids.end()) continue;
     const std::string what = event.value("Action", "");
+    is_serving = is_serving || what == "start" || what.starts_with("exec_");
+    if (std::find(ids.begin(), ids.end(), id) == ids.end()) continue;
     if (what == "start") {
       for (std::set<std::string>* since_start : {&told, &stopped, &starved}) since_start->erase(id);
       endings.erase(id);
@@ -67,7 +70,7 @@ std::map<std::string, EndedBy> endings_in(const std::string& events,
     } else if (what == "kill") {
       const Json about = actor.value("Attributes", Json::object());
       if (!is_news(about.value("signal", ""))) told.insert(id);
-    } else if (what == "stop") {
+    } else if (what == "stop" && is_serving) {
       stopped.insert(id);
     } else if (what == "oom") {
       starved.insert(id);

@@ -143,8 +143,6 @@ void withdraw(State& state, const InstanceKey& key, InstanceRow& row, Exit exit)
     leaving.stop_delay_ms = stop_delay_of(state, run, leaving);
   }
   state.leaving.emplace(run, std::move(leaving));
-  const bool has_result = seen.state == RunState::completed && is_completed(row);
-  if (has_result && state.cluster.supports(feature::kFailoverGroups)) row.seen = seen;
   if (!spec->runs_once) return;
   row.completed = row.version;
   const bool has_ended = seen.state == RunState::completed || seen.state == RunState::failed;

@@ -14,8 +14,8 @@ import requests
 from conftest import ROOT, wait_for
 from container_cluster import ContainerNode
 from container_golden import UPDATES, content
-from docker_host import Network
-from network_lab import HEALTHCHECK, web
+from docker_host import PRINT_ID, Network
+from network_lab import HEALTHCHECK, WEB_COMMAND, web
 from released_binaries import releases
 from volume_stacks import idle_service
 
@@ -28,16 +28,20 @@ ROUTES = """cluster settings access tokens registries backup configs configs/mot
 VOLUME_ROUTES = ["volumes", "volume-jobs", "volume-backups", "volume-backups/snapshots", "stacks/notes"]
 # These fields describe the running process or its Docker, not the stored data.
 VOLATILE = {"newest_format", "applied_index", "state", "why", "healthy", "up", "stable", "seen_at", "restarts"}
+# The golden data has this command, and a redeploy must send the same file.
+STORED_COMMAND = ["sh", "-c", WEB_COMMAND.replace(PRINT_ID, "hostname")]
 
 
 def shop(mode):
     """The files of a project with a variable, an override file, a relative bind and a Swarm placeholder."""
-    service = web(environment={"MODE": "${MODE}", "SLOT": "{{.Task.Slot}}"}, ports=["8080:80"], healthcheck=HEALTHCHECK | {"retries": 30},
+    service = web(command=STORED_COMMAND,
+                  environment={"MODE": "${MODE}", "SLOT": "{{.Task.Slot}}"}, ports=["8080:80"], healthcheck=HEALTHCHECK | {"retries": 30},
                   secrets=["password"], configs=["motd"], networks={"default": {"aliases": ["www"]}, "edge": None}, expose=[81],
                   volumes=["./site.txt:/site.txt:ro"], **{"x-clouduler": {"stop_delay": "100ms", "replace_unhealthy": True}},
                   deploy={"labels": {"team": "shop"}, "rollback_config": {"parallelism": 2},
                           "update_config": {"order": "start-first", "failure_action": "rollback", "monitor": "1s"}})
-    compose = {"services": {"web": service, "db": web(volumes=["data:/data", "/cache"], deploy={"endpoint_mode": "dnsrr"}),
+    compose = {"services": {"web": service,
+                            "db": web(command=STORED_COMMAND, volumes=["data:/data", "/cache"], deploy={"endpoint_mode": "dnsrr"}),
                             "pulled": {"image": f"{REGISTRY}/web:1"}},
                "volumes": {"data": {}}, "networks": {"edge": {"external": True}},
                "secrets": {"password": {"external": True}}, "configs": {"motd": {"external": True}}}
