@@ -130,7 +130,8 @@ TEST_F(GroupTest, AFailoverWaitsForTheLongestGraceAndTakesACompletedJobAlong) {
   const Rehearsal rehearsal = rehearse_death(state(), core::NodeId{2});
   EXPECT_GT(rehearsal.placed.at({"shop", "web", 1}), seconds(75));
   const InstanceRow& job = rehearsal.after.instances.at({"shop", "init", 1});
-  EXPECT_TRUE(is_completed(job) && job.seen.state == RunState::completed);
+  EXPECT_TRUE(is_completed(job));
+  EXPECT_EQ(job.node, core::NodeId{});
 }
 
 TEST_F(GroupTest, OptingInBringsAReaderToItsWriterWithoutRestartingTheWriter) {
