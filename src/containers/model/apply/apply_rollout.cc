@@ -5,6 +5,7 @@
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/state/events.h"
 #include "containers/model/volumes/binds/follow_source.h"
+#include "containers/model/volumes/volume_table.h"
 
 namespace container {
 namespace {
