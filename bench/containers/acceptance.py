@@ -7,6 +7,7 @@ home directory and no variables. docs/reference/benchmarks.md has the figures.
 """
 import argparse
 import collections
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -46,15 +47,21 @@ def refusals(file: pathlib.Path) -> set[str]:
     return causes or {f"exit status {checked.returncode}"}
 
 
+def find_valid_files(directories: list[pathlib.Path]) -> tuple[list[pathlib.Path], list[pathlib.Path]]:
+    """All compose files below the directories, and those that docker compose accepts."""
+    files = sorted(file for top in directories for file in top.resolve().rglob("*compose.y*ml")
+                   if FILE_NAME.fullmatch(file.name) and file.is_file())
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        valid = [file for file, is_valid in zip(files, pool.map(is_accepted_by_compose, files), strict=True) if is_valid]
+    if not valid:
+        raise SystemExit(f"docker compose accepts none of the {len(files)} compose files in these directories")
+    return files, valid
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("directories", nargs="+", type=pathlib.Path, metavar="DIRECTORY")
-    directories: list[pathlib.Path] = parser.parse_args().directories
-    files = sorted(file for top in directories for file in top.resolve().rglob("*compose.y*ml")
-                   if FILE_NAME.fullmatch(file.name) and file.is_file())
-    valid = [file for file in files if is_accepted_by_compose(file)]
-    if not valid:
-        raise SystemExit(f"docker compose accepts none of the {len(files)} compose files in these directories")
+    files, valid = find_valid_files(parser.parse_args().directories)
     refused = {file: causes for file in valid if (causes := refusals(file))}
     for file, causes in refused.items():
         print(f"{file}: {'; '.join(sorted(causes))}")
