@@ -36,6 +36,13 @@ def test_control_characters_from_docker_are_escaped(cluster):
     cluster.remove("escapes")
 
 
+def test_only_a_deploy_may_have_a_body_above_10_mib(cluster):
+    text = "x" * (11 << 20)
+    assert "10485760 bytes" in cluster.first.put("/v1/settings/failover", {"stop_grace": text}, status=413)["message"]
+    assert "10485760 bytes" in cluster.first.post("/v1/stacks/shop/rollback", {"version": text}, status=413)["message"]
+    assert "10485760 bytes" not in cluster.first.put("/v1/stacks/large", {"unknown": text}, status=400)["message"]
+
+
 def test_a_run_leaves_the_backup_complete(cluster):
     deploy(cluster, "job")
     cluster.first.run("service", "run", "--detach", "job.app", "--", "sleep", "1000")
