@@ -73,12 +73,12 @@ std::uint64_t stop_delay_of(const State& state, const Run& run, const LeavingRow
 bool has_lasting_claims(const State& state, const InstanceKey& key, const InstanceRow& row,
                         const ServiceSpec& wanted) {
   if (row.claims.empty()) return true;
-  std::vector<Claim> written = row.claims;
   const std::vector<Claim> declared =
       write_claims_of(wanted, state.nodes.at(row.node).facts.drives);
+  // In a group, the row also has claims that the spec does not declare; see refresh_claims().
   const bool has_groups = state.stacks.at(key.stack).spec.behavior().groups_by_path;
-  // refresh_claims() keeps the others, which the old container may need.
-  if (has_groups) written = write_claims_of(*find_spec(state, key), replicated_drives(state));
+  const std::vector<Claim> written =
+      has_groups ? write_claims_of(*find_spec(state, key), replicated_drives(state)) : row.claims;
   return state.cluster.supports(feature::kOperations) &&
          wanted.stop_grace_ms == find_spec(state, key)->stop_grace_ms && declared == written;
 }

@@ -19,7 +19,7 @@ std::string best_drive(const State& state) {
   return state.drive_ids.empty() ? "" : state.drive_ids.begin()->first;
 }
 
-/// What must change before the volume's writers may write to a drive; empty: nothing.
+/// The first step of the remedy if the volume cannot move to a drive yet. Otherwise empty.
 std::string obstacle_to_drive(const State& state, const VolumeKey& volume) {
   std::set<std::string> writers;
   std::string stack;

@@ -47,7 +47,7 @@ enum class MountKind : std::uint8_t {
   directory,  // `upload` is a read-only directory or private file from the project.
 };
 
-/// What a deploy has found out about the source of a bind.
+/// The kind of a bind's source path, which a deploy determines.
 enum class HostPath : std::uint8_t {
   unknown,  // It pins a service that writes to it, unless is_of_the_machine().
   system,   // Every host has its own, so it pins nothing and forms no group.

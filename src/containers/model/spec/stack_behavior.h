@@ -5,8 +5,8 @@
 
 namespace container {
 
-/// What a stack's modes mean for the scheduler, the reconciler, the network and the rollout. Only
-/// resolve_behavior() derives it from the modes. Stored: fields are only ever appended.
+/// The settings that the scheduler, the reconciler, the network and the rollout read in place of a
+/// stack's modes. Only resolve_behavior() derives them. They are stored, so add fields at the end.
 struct StackBehavior {
   // From the compose defaults.
   std::uint64_t stop_grace_ms = 0;  // The default of stop_grace_period; 0: the cluster's setting.

@@ -60,15 +60,16 @@ Words choose_default_storage(const State& state, const VolumeRequest& request,
     if (!has_default_location(request, volume)) continue;
     const auto is_local = [&reasons](const std::string& name) { return reasons.contains(name); };
     const auto local = std::ranges::find_if(volume.writers, is_local);
+    const std::string docker_name = request.stack + "_" + volume.key;
     const bool is_docker = volume.declared.front().drive.empty();
     if (local != volume.writers.end()) {
-      if (!is_docker) prefer_storage(volume, {"", request.stack + "_" + volume.key});
+      if (!is_docker) prefer_storage(volume, {"", docker_name});
       if (copies_of(state.volumes, volume.name).empty()) {
         kept_local[reasons.at(*local)].push_back(volume.name);
       }
     } else if (is_docker) {
       // A volume with a `name` can be another stack's, or replace one with the same key.
-      const bool is_named = volume.declared.front().path != request.stack + "_" + volume.key;
+      const bool is_named = volume.declared.front().path != docker_name;
       const std::string path =
           folder + "/" + (is_named ? "named." + volume.declared.front().path : volume.key);
       prefer_storage(volume, {path.substr(0, path.find('/')), path.substr(path.find('/') + 1)});

@@ -191,11 +191,12 @@ class PathPlacement {
     if (allowed_.size() == 1) return member_named(state_, *allowed_.begin());
     if (!has_data) candidates.clear();
 
-    std::string node = earlier_node();
+    const std::string earlier = earlier_node();
+    std::string node = earlier;
     if (!candidates.contains(node) && !use.silent.contains(node)) node = draft_.request.receiver;
     const bool is_certain = candidates.size() == 1 && use.silent.empty();
     if (is_certain) node = *candidates.begin();
-    const bool is_earlier = node == earlier_node() && use.silent.contains(node);
+    const bool is_earlier = node == earlier && use.silent.contains(node);
     if (!candidates.contains(node) && !is_earlier) {
       node = candidates.empty() ? "" : *candidates.begin();
       doubt(path, use, doubt_text(use, candidates), node.empty() ? "NODE" : node);
