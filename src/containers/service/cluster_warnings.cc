@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "containers/model/network/node_health.h"
+#include "containers/model/state/full_disks.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
 

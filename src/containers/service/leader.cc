@@ -15,6 +15,7 @@
 #include "containers/model/quorum/timing.h"
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/state/features.h"
+#include "containers/model/state/full_disks.h"
 #include "containers/model/state/voters.h"
 
 namespace drivers {

@@ -98,6 +98,23 @@ TEST_P(HttpRefusalTest, EveryOneCarriesTheListenersHeadersAndSaysWhy) {
   }
 }
 
+TEST_P(HttpRefusalTest, TheTargetCanChooseTheBodyLimit) {
+  HttpLimits limits;
+  limits.max_body = 1;
+  limits.max_body_of = [](const core::HttpRequest& request) -> std::uint64_t {
+    return request.target == "/echo" ? 4 : 2;
+  };
+  const std::uint16_t port = listen(limits);
+  for (const std::string body : {"Content-Length: 4\r\n\r\nfour",
+                                 "Transfer-Encoding: chunked\r\n\r\n4\r\nfour\r\n0\r\n\r\n"}) {
+    RawClient client(port);
+    client.say("POST /echo HTTP/1.1\r\nHost: x\r\n" + body);
+    EXPECT_THAT(client.hear_response(), EndsWith("four"));
+    client.say("POST /other HTTP/1.1\r\nHost: x\r\n" + body);
+    expect_refusal(client.hear_response(), 413);
+  }
+}
+
 TEST_P(HttpRefusalTest, AClientThatExpectsTheUsualIsServed) {
   RawClient client(listen());
   client.say("POST /echo HTTP/1.1\r\nHost: x\r\nExpect: 100-Continue\r\nContent-Length: 2\r\n\r\n");

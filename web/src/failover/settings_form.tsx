@@ -26,6 +26,8 @@ function DurationField({ name, value, broken, onInput }: {
   </div>
 }
 
+const COMPOSE_GRACE = { service: "Stacks with the compose defaults", stop_grace: "10s" }
+
 function draftOf({ probe_interval, fence_timeout, node_timeout, stop_grace, drive_timeout, handover }: Settings): Draft {
   return { probe_interval, fence_timeout, node_timeout, stop_grace, handover, ...drive_timeout !== undefined && { drive_timeout } }
 }
@@ -39,6 +41,8 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
   const running = draftOf(settings)
   const draft = { ...running, ...edited }
   const broken = brokenRules(draft)
+  const hasDefaults = settings.is_stop_grace_set === false && edited.stop_grace === undefined
+  const graces = hasDefaults ? [...settings.graces, COMPOSE_GRACE] : settings.graces
   const isBroken = Object.keys(broken).length > 0
   const isChanged = Object.entries(draft).some(([name, value]) => running[name as keyof Draft] !== value)
 
@@ -75,6 +79,6 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
       </div>
       {doing.error && <Notice tone="bad">{doing.error}</Notice>}
     </form>
-    <TimingChart draft={draft} graces={settings.graces} />
+    <TimingChart draft={draft} graces={graces} />
   </>
 }

@@ -128,7 +128,8 @@ void Connection::on_deadline() {
 // ---- coming in -------------------------------------------------------------------------------
 
 ports::Task<bool> Connection::next_request() {
-  const ParserLimits limits{listener_.limits.max_head, listener_.limits.max_body};
+  const ParserLimits limits{listener_.limits.max_head, listener_.limits.max_body,
+                            listener_.limits.max_body_of};
   parser_.emplace(limits, request_);
   continued_ = expired_ = false;
   idle_ = true;

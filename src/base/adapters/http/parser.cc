@@ -126,6 +126,10 @@ void RequestParser::on_request_impl(http::verb verb, View, View target, int vers
   into_.method = method_of(verb);
   into_.target.assign(target.data(), target.size());
   into_.http_1_0 = version == 10;
+  if (limits_.body_of != nullptr) {
+    limits_.body = limits_.body_of(into_);
+    body_limit(limits_.body);
+  }
   if (version != 10 && version != 11) fail(505, "unsupported HTTP version; use HTTP/1.1", error);
 }
 

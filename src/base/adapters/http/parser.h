@@ -14,6 +14,7 @@ namespace adapters {
 struct ParserLimits {
   std::uint32_t head = 16 * 1024;  // Trailers may have as much, and so may one chunk's extensions.
   std::uint64_t body = 10 * 1024 * 1024;
+  std::uint64_t (*body_of)(const core::HttpRequest&) = nullptr;  // See HttpLimits::max_body_of.
 };
 
 /// Parses one request. Give it all bytes that it has not consumed yet, each time there are more.
@@ -59,7 +60,7 @@ class RequestParser : public boost::beast::http::basic_parser<true> {
   void fail(unsigned status, std::string reason, Code& error);
 
   core::HttpRequest& into_;
-  const ParserLimits limits_;
+  ParserLimits limits_;
   bool started_ = false;
   bool after_return_ = false;  // Before the request: half a line end.
   std::size_t blank_lines_ = 0;

@@ -28,6 +28,8 @@ struct HttpLimits {
   core::Time body_timeout = std::chrono::seconds(20);   // Plus what min_rate grants.
   core::Time write_timeout = std::chrono::seconds(20);  // Plus what min_rate grants.
   std::uint64_t min_rate = 16 * 1024;                   // Bytes a second that buy more time.
+  /// If set, replaces `max_body`. It gets a request that has only its method and target.
+  std::uint64_t (*max_body_of)(const core::HttpRequest&) = nullptr;
 };
 
 /// What became of the connections of one listener.

@@ -8,7 +8,6 @@
 #include "base/cli/server/take_port.h"
 #include "base/drivers/http/json_answer.h"
 #include "containers/service/api/api_routes.h"
-#include "containers/service/api/asked.h"
 
 namespace app {
 namespace {
@@ -58,7 +57,7 @@ core::Result<void> ApiDoor::listen() {
 
 core::Result<std::uint16_t> ApiDoor::take(const std::string& host, std::uint16_t port) {
   adapters::HttpLimits limits;
-  limits.max_body = drivers::kMaxDeployBodyBytes;
+  limits.max_body_of = drivers::api_body_limit;
   ports::HttpHandler* local = &local_gate_;
   if (config_.loopback == LoopbackAccess::docker_users) local = &local_users_;
   return take_port([&] {

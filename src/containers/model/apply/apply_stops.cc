@@ -17,9 +17,8 @@ using cmdlog::Verdict;
 
 void withdraw_stopped(State& state, const std::string& name) {
   const StackRow& stack = state.stacks.at(name);
-  for (auto at = state.instances.lower_bound({name, "", 0});
-       at != state.instances.end() && at->first.stack == name; ++at) {
-    if (is_stopped(stack, at->first.service)) withdraw(state, at->first, at->second, Exit::at_once);
+  for (auto& [key, row] : stack_instances(state, name)) {
+    if (is_stopped(stack, key.service)) withdraw(state, key, row, Exit::at_once);
   }
   for (auto& [run, row] : state.leaving) {
     if (row.is_serving && run.instance.stack == name && is_stopped(stack, run.instance.service)) {

@@ -178,10 +178,8 @@ void settle_homes(State& state, const std::map<InstanceKey, core::NodeId>& homes
 }
 
 void refresh_claims(State& state, const std::string& stack) {
-  const auto first = state.instances.lower_bound({stack, "", 0});
-  const auto last = state.instances.lower_bound({stack + '\0', "", 0});
   std::map<InstanceKey, std::vector<Claim>> gained;
-  for (auto& [key, row] : std::ranges::subrange(first, last)) {
+  for (auto& [key, row] : stack_instances(state, stack)) {
     if (row.node == core::NodeId{}) continue;
     // A run keeps its claims on a drive that its node has lost.
     std::map<std::string, Drive> drives = state.nodes.at(row.node).facts.drives;

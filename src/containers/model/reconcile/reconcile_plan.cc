@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <bit>
 #include <chrono>
 #include <utility>
 
 #include "containers/model/apply/generation.h"
 #include "containers/model/reconcile/conditions.h"
+#include "containers/model/reconcile/exits.h"
 #include "containers/model/reconcile/one_off_start.h"
 #include "containers/model/rollout/rollout.h"
 #include "containers/model/spec/parts.h"
@@ -24,16 +24,6 @@ using std::chrono::milliseconds;
 constexpr std::uint32_t kRestartsReported = 2;
 // Docker's default interval plus its default timeout of a health check.
 constexpr core::Time kHealthRecovery = std::chrono::seconds(60);
-
-Seen stopped_by_user(const Run& run, const std::string& container) {
-  return {
-      .state = RunState::stopped,
-      .container = container,
-      .why = fmt::format("it was stopped with `docker stop`; run `docker start` on its node, or "
-                         "`clouduler service restart {}.{}`",
-                         run.instance.stack, run.instance.service),
-      .is_stopped_by_user = true};
-}
 
 class Planner {
  public:
@@ -138,7 +128,7 @@ class Planner {
     for (const Found* found : containers) {
       if (found->may_run() && !overlaps(*found)) stop(*found);
       // Otherwise `docker start` could run it behind the fence.
-      if (!found->may_run() && awaits_user(*found)) end(*found);
+      if (!found->may_run() && awaits_user(facts_.state, *found)) end(*found);
     }
   }
 
@@ -175,27 +165,15 @@ class Planner {
          at != facts_.state.leaving.end() && at->first.instance == key; ++at) {
       const auto is_left = [&](const Found* found) {
         // An earlier process may have requested a rerun, which only the removal rules out.
-        const bool is_final =
-            found->state == Found::State::ended && !may_have_rerun(key) && !awaits_user(*found);
+        const bool is_final = found->state == Found::State::ended &&
+                              !may_have_rerun(facts_.state, key) &&
+                              !awaits_user(facts_.state, *found);
         return found->run == at->first && !found->is_dead && !is_final;
       };
       if (at->second.node != facts_.self || is_busy(at->first)) continue;
       if (std::any_of(containers.begin(), containers.end(), is_left)) continue;
       plan_.stopped.push_back({.run = at->first, .withdrawn = at->second.withdrawn});
     }
-  }
-
-  bool keeps_manual_stops(const InstanceKey& key) const {
-    const auto stack = facts_.state.stacks.find(key.stack);
-    return stack != facts_.state.stacks.end() && stack->second.spec.behavior().keeps_manual_stops;
-  }
-
-  /// Whether a user has stopped the container, and may start it again.
-  bool awaits_user(const Found& found) const {
-    const auto row = facts_.state.instances.find(found.run.instance);
-    if (row == facts_.state.instances.end()) return false;
-    return (found.is_stopped_by_user && keeps_manual_stops(row->first)) ||
-           (row->second.epoch == found.run.epoch && row->second.seen.is_stopped_by_user);
   }
 
   void keep(const Run& run, const InstanceRow& row, const Found& found) {
@@ -287,65 +265,20 @@ class Planner {
 
   /// The container has ended. Docker restarts nothing: the policy is ours to keep.
   void restart(const Run& run, const InstanceRow& row, const Found& found) {
-    if (found.was_stopped && !found.is_dead && keeps_manual_stops(run.instance)) {
+    if (found.was_stopped && !found.is_dead && keeps_manual_stops(facts_.state, run.instance)) {
       if (found.is_uncertain) return;
       if (found.is_stopped_by_user) return report(run, row, stopped_by_user(run, found.id));
     }
     if (found.was_stopped || found.is_dead) return end(found);
-    const RestartPolicy& policy = find_spec(facts_.state, run.instance)->restart;
     const Tries::Row& tried = tries_.of(run);
-    const bool is_tried_out = policy.most_attempts > 0 && tried.restarts > policy.most_attempts;
-    const bool has_failed = found.exit_code != 0;
-    const bool goes_on =
-        !is_tried_out && !row.is_outdated &&
-        (policy.when == RestartWhen::always || (policy.when == RestartWhen::failed && has_failed));
-    Seen seen{.state = RunState::waiting,
-              .container = found.id,
-              .why = fmt::format("the container exited with code {}{}", found.exit_code,
-                                 found.was_out_of_memory ? " because it ran out of memory" : ""),
-              .exit_code = found.exit_code,
-              // With the same container, only this number shows that an exit is new.
-              .restarts = found.reruns > 0 ? tried.restarts : std::bit_floor(tried.restarts)};
+    Seen seen = describe_exit(*find_spec(facts_.state, run.instance), row, found, tried);
+    const bool goes_on = seen.state == RunState::waiting;
     if (!goes_on && found.is_uncertain) return;
-    if (!goes_on) seen.state = has_failed ? RunState::failed : RunState::completed;
-    // What it did was asked of an earlier version: the present one is still to run.
-    if (!goes_on && row.is_outdated) seen.state = RunState::stopped;
     report(run, row, std::move(seen));
     if (!goes_on) return;
     if (facts_.now < tried.not_before) return look_again(tried.not_before);
-    if (!may_rerun(run, found)) return end(found);
+    if (has_lost_network(found) || !may_rerun(facts_, run)) return end(found);
     plan_.steps.emplace_back(StartContainer{.run = run, .id = found.id, .rerun = found.start});
-  }
-
-  /// Whether may_rerun() can have been true for an exited container of the instance.
-  bool may_have_rerun(const InstanceKey& key) const {
-    const auto stack = facts_.state.stacks.find(key.stack);
-    if (stack == facts_.state.stacks.end() || !stack->second.spec.behavior().reruns_containers) {
-      return false;
-    }
-    const ServiceSpec* service = find_spec(facts_.state, key);
-    return service == nullptr || (service->restart.when != RestartWhen::never &&
-                                  drive_mounts_of(facts_.state, key).empty());
-  }
-
-  /// Whether the container starts again with its files and its host name, as under compose.
-  bool may_rerun(const Run& run, const Found& found) const {
-    const StackSpec& stack = facts_.state.stacks.at(run.instance.stack).spec;
-    if (!stack.behavior().reruns_containers || has_lost_network(found)) return false;
-    // Fencing relies on an exited container to stay exited. The links in a subpath are checked
-    // only for a new container.
-    const ServiceSpec& service = *find_spec(facts_.state, run.instance);
-    const auto has_subpath = [](const Mount& mount) { return !mount.subpath.empty(); };
-    if (!drive_mounts_of(facts_.state, run.instance).empty() ||
-        std::ranges::any_of(service.mounts, has_subpath)) {
-      return false;
-    }
-    // The others would stay in the old network namespace. A new container replaces them too.
-    const auto joins_it = [&run](const auto& other) {
-      return network_owner(other.second) == run.instance.service;
-    };
-    return std::ranges::none_of(stack.services, joins_it) &&
-           find_obstacle(facts_.state, run, facts_.drives, facts_.has_guard, false).empty();
   }
 
   void begin(const Run& run, const InstanceRow& row) {
@@ -429,21 +362,11 @@ class Planner {
     return !row.seen.container.empty() && find_spec(facts_.state, run.instance)->runs_once;
   }
 
-  void add_crashes(const Run& run, Seen& seen) const {
-    const Tries::Row& tried = tries_.of(run);
-    const bool is_last_exit = seen.state == RunState::failed || seen.state == RunState::completed;
-    const Seen& before = facts_.state.instances.at(run.instance).seen;
-    const bool is_known = tried.crashes >= before.crashes && !is_last_exit;
-    seen.crashes = is_known ? tried.crashes : before.crashes;
-    seen.crash_exit_code = is_known ? tried.crash_exit_code : before.crash_exit_code;
-    seen.was_out_of_memory =
-        is_known || is_last_exit ? tried.was_out_of_memory : before.was_out_of_memory;
-  }
-
   void report(const Run& run, const InstanceRow& row, Seen seen) {
     if (seen.container.empty() && keeps_container(run, row)) seen.container = row.seen.container;
     if (row.seen.is_stopped_by_user && !has_running_container(seen)) return;
-    if (facts_.state.cluster.supports(feature::kFullReports)) add_crashes(run, seen);
+    if (facts_.state.cluster.supports(feature::kFullReports))
+      add_crashes(row.seen, tries_.of(run), seen);
     seen.at_ms = row.seen.at_ms;
     if (seen == row.seen) return;
     seen.at_ms = facts_.at_ms;

@@ -25,12 +25,6 @@ namespace {
 constexpr std::size_t kMaxToldLosses = 3;
 constexpr std::size_t kMaxToldServices = 6;
 
-template <class S>
-auto stack_instances(S& state, const std::string& stack) {
-  return std::ranges::subrange(state.instances.lower_bound({stack, "", 0}),
-                               state.instances.lower_bound({stack + '\0', "", 0}));
-}
-
 bool is_wanted_up(const State& state, const InstanceKey& key, const InstanceRow& row) {
   return !is_completed(row) && !is_stopped(state, key, row);
 }

@@ -80,11 +80,10 @@ template <class Matches>
 std::vector<core::NodeId> nodes_running(const State& state, const std::string& stack,
                                         Matches matches) {
   std::vector<core::NodeId> nodes;
-  for (auto at = state.instances.lower_bound({stack, "", 0});
-       at != state.instances.end() && at->first.stack == stack; ++at) {
-    const bool is_placed = at->second.node != core::NodeId{};
-    if (is_placed && matches(*find_spec(state, at->first), at->second)) {
-      nodes.push_back(at->second.node);
+  for (const auto& [key, row] : stack_instances(state, stack)) {
+    const bool is_placed = row.node != core::NodeId{};
+    if (is_placed && matches(*find_spec(state, key), row)) {
+      nodes.push_back(row.node);
     }
   }
   return nodes;

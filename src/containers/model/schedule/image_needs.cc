@@ -19,12 +19,10 @@ bool has_digest(const std::string& image) {
 std::map<std::string, std::set<core::NodeId>> hosts_of(const State& state,
                                                        const std::string& stack) {
   std::map<std::string, std::set<core::NodeId>> hosts;
-  for (auto at = state.instances.lower_bound({stack, "", 0});
-       at != state.instances.end() && at->first.stack == stack; ++at) {
-    const InstanceRow& row = at->second;
+  for (const auto& [key, row] : stack_instances(state, stack)) {
     if (!has_running_container(row.seen)) continue;
     const NodeRow& node = state.nodes.at(row.node);
-    if (node.is_reachable && node.facts.has_engine) hosts[at->first.service].insert(row.node);
+    if (node.is_reachable && node.facts.has_engine) hosts[key.service].insert(row.node);
   }
   return hosts;
 }

@@ -160,16 +160,11 @@ bool is_host_bound(const StackSpec& stack, const ServiceSpec& service) {
   const auto has_data = [&behavior](const Mount& mount) {
     return is_local(mount) && (!mount.source.empty() || behavior.instance_folder.empty());
   };
-  const auto has_address = [](const PublishedPort& port) {
-    return !port.host_ip.empty() && port.host_ip != "0.0.0.0";
-  };
-  const auto is_gateway = [](const std::string& host) { return host.ends_with(":host-gateway"); };
   const auto watches = [](const auto& other) { return has_docker_socket(other.second); };
   return std::ranges::any_of(service.mounts, has_data) ||
-         std::ranges::any_of(service.ports, has_address) ||
-         std::ranges::any_of(service.extra_hosts, is_gateway) || service.network_mode == "host" ||
-         service.network_mode == "bridge" || !service.engine.devices.empty() ||
-         std::ranges::any_of(stack.services, watches);
+         std::ranges::any_of(service.ports, has_host_address) || uses_host_gateway(service) ||
+         service.network_mode == "host" || service.network_mode == "bridge" ||
+         !service.engine.devices.empty() || std::ranges::any_of(stack.services, watches);
 }
 
 }  // namespace container

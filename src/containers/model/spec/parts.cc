@@ -135,6 +135,15 @@ std::string host_port_text(const PublishedPort& port) {
   return std::to_string(port.host_port) + "/" + port.protocol;
 }
 
+bool has_host_address(const PublishedPort& port) {
+  return !port.host_ip.empty() && port.host_ip != "0.0.0.0";
+}
+
+bool uses_host_gateway(const ServiceSpec& service) {
+  return std::ranges::any_of(
+      service.extra_hosts, [](const std::string& host) { return host.ends_with(":host-gateway"); });
+}
+
 std::string network_owner(const ServiceSpec& service) {
   constexpr std::string_view kPrefix = "service:";
   const std::string& mode = service.network_mode;

@@ -75,6 +75,12 @@ bool is_on_cluster_network(const StackSpec& stack, const ServiceSpec& service);
 /// The published side of a port, such as `80/tcp`.
 std::string host_port_text(const PublishedPort& port);
 
+/// Whether the port is published on one address of the host instead of all.
+bool has_host_address(const PublishedPort& port);
+
+/// Whether an entry of the service's `extra_hosts` resolves to its node.
+bool uses_host_gateway(const ServiceSpec& service);
+
 /// The service whose network namespace the service joins (`network_mode: service:NAME`), or empty.
 std::string network_owner(const ServiceSpec& service);
 

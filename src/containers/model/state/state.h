@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <vector>
@@ -237,6 +238,12 @@ struct State {
 
 /// None if the stack has no such service any more.
 const ServiceSpec* find_spec(const State& state, const InstanceKey& instance);
+
+/// The entries of `state.instances` that belong to the stack. `state` may be const.
+auto stack_instances(auto& state, const std::string& stack) {
+  return std::ranges::subrange(state.instances.lower_bound({stack, "", 0}),
+                               state.instances.lower_bound({stack + '\0', "", 0}));
+}
 
 /// Also one that was removed and may still run something. None: it can run nothing.
 const NodeRow* find_node(const State& state, core::NodeId node);

@@ -15,13 +15,6 @@ bool can_decide_without(const State& state, core::NodeId node);
 /// leader that is removed is needed once more: to elect the one that drops it.
 bool can_elect_without(const State& state, core::NodeId node);
 
-/// Whether a leader with a full disk, which refuses deploys, can leave the leadership to a voter
-/// with free space.
-bool should_resign(const State& state, core::NodeId leader);
-
-/// A sentence for each node with a full disk.
-std::vector<std::string> disk_warnings(const State& state);
-
 /// What is allowed and yet unwise: an even number of voters (rule Q47). A sentence each, for the
 /// log, the API and the page.
 std::vector<std::string> voter_warnings(const State& state);

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/ports/concurrency.h"
+#include "containers/service/api/api_routes.h"
 #include "containers/service/api/asked.h"
 
 namespace drivers {
@@ -19,9 +19,9 @@ ports::Task<ApiMoment> capture_moment(const ContainerService& service,
 
 }  // namespace
 
-core::Result<bool> ApiCall::parse_change(bool is_deploy) {
-  TRY(body,
-      body_object(exchange.request().body, is_deploy ? kMaxDeployBodyBytes : kMaxApiBodyBytes));
+core::Result<bool> ApiCall::parse_change() {
+  const core::HttpRequest& request = exchange.request();
+  TRY(body, body_object(request.body, api_body_limit(request)));
   TRY(const bool is_dry, flag_in(body, "dry_run", false));
   body.erase("dry_run");
   return is_dry;

@@ -3,9 +3,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "base/drivers/metrics_text.h"
+#include "base/ports/concurrency.h"
 #include "base/ports/http.h"
 #include "base/ports/timers.h"
 #include "containers/model/secret/secret_box.h"
@@ -52,8 +55,14 @@ struct ApiCall {
   ApiJson diagnostics = ApiJson::array();
 
   /// Parses the request's JSON object into `body`. Removes the field `dry_run` and returns it.
-  /// A deploy may have a larger body.
-  core::Result<bool> parse_change(bool is_deploy = false);
+  core::Result<bool> parse_change();
+
+  /// Runs `work` on the worker thread, so that a large request does not delay the logic thread.
+  /// The caller waits, so `work` can capture by reference.
+  template <class Work>
+  auto compute(Work work) const {
+    return ports::run_on(options.worker, task_of(std::move(work)));
+  }
 
   /// Returns the node's view and status. Await it on any thread.
   ports::Task<ApiMoment> moment() const;
@@ -62,6 +71,12 @@ struct ApiCall {
   /// becomes an error about `subject`, such as "stack shop".
   ports::Task<core::Result<std::uint64_t>> propose(container::Command command,
                                                    std::string subject) const;
+
+ private:
+  template <class Work>
+  static ports::Task<std::invoke_result_t<Work>> task_of(Work work) {
+    co_return work();
+  }
 };
 
 }  // namespace drivers

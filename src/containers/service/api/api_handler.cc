@@ -6,8 +6,6 @@
 #include "base/drivers/http/json_answer.h"
 #include "base/ports/concurrency.h"
 #include "containers/service/access_tokens.h"
-#include "containers/service/api/asked.h"
-#include "containers/service/api/releases/stack_changes.h"
 
 namespace drivers {
 namespace {
@@ -27,16 +25,6 @@ core::Result<void> parse_without_dry_run(ApiCall& call) {
   return core::fail(
       core::Errc::invalid,
       "'dry_run' is supported only for deploys, rollbacks, scaling, configs, secrets and storage");
-}
-
-/// The listener's limit is that of a deploy, so the other routes check theirs here.
-bool refuse_large_body(ports::HttpExchange& exchange) {
-  if (exchange.request().body.size() <= kMaxApiBodyBytes) return false;
-  const std::string message =
-      "the request body exceeds the limit of " + std::to_string(kMaxApiBodyBytes) + " bytes";
-  exchange.respond(
-      json_answer(413, ApiJson{{"error", name_of(core::Errc::limit)}, {"message", message}}));
-  return true;
 }
 
 }  // namespace
@@ -75,7 +63,6 @@ ports::Task<void> ContainerApi::serve(RouteCall route, Read handler) {
 }
 
 ports::Task<void> ContainerApi::serve(RouteCall route, Operation handler) {
-  if (refuse_large_body(route.exchange)) co_return;
   ApiCall call = call_of(route);
   if (route.match.route->max_body_bytes != http::kNoBody) {
     const auto parsed = parse_without_dry_run(call);
@@ -86,7 +73,6 @@ ports::Task<void> ContainerApi::serve(RouteCall route, Operation handler) {
 }
 
 ports::Task<void> ContainerApi::serve(RouteCall route, Parser handler) {
-  if (handler != deploy_stack && refuse_large_body(route.exchange)) co_return;
   ApiCall call = call_of(route);
   auto task = handler(call);
   if (!task) co_return route.fail(task.error());

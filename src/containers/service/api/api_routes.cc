@@ -1,12 +1,15 @@
 #include "containers/service/api/api_routes.h"
 
+#include <algorithm>
 #include <type_traits>
 
 #include "base/drivers/access/token_routes.h"
 #include "base/http/openapi.h"
+#include "base/http/target.h"
 #include "containers/ports/volume_copies.h"
 #include "containers/service/api/api_handler.h"
 #include "containers/service/api/api_schemas.h"
+#include "containers/service/api/asked.h"
 #include "containers/service/api/backup_changes.h"
 #include "containers/service/api/changes.h"
 #include "containers/service/api/file_request.h"
@@ -161,9 +164,9 @@ Section stack_section() {
     {kRead, "/v1/stacks/{name}", kViewer, kNoBody, with<show_stack>,
      "Returns one stack with its services, instances and compose text. `variables` and `files` "
      "have only names, and `files` is `null` if the files were not stored.", {.response = "Stack"}},
-    {kSet, "/v1/stacks/{name}", kOperator, kListenerLimit, with<deploy_stack>,
+    {kSet, "/v1/stacks/{name}", kOperator, kMaxDeployBodyBytes, with<deploy_stack>,
      "Deploys the stack.", {.request = "Deploy", .response = "DeployResult"}},
-    {kSet, "/v1/stacks", kOperator, kListenerLimit, with<deploy_stack>,
+    {kSet, "/v1/stacks", kOperator, kMaxDeployBodyBytes, with<deploy_stack>,
      "Deploys the stack that the body's `name` field names.",
      {.request = "Deploy", .response = "DeployResult"}},
     {kDelete, "/v1/stacks/{name}", kOperator, kListenerLimit, with<remove_stack>,
@@ -625,6 +628,13 @@ const http::RouteTable& container_routes() {
 
 std::vector<permit::Need> api_needs(const core::HttpRequest& request) {
   return container_routes().needs(request);
+}
+
+std::uint64_t api_body_limit(const core::HttpRequest& request) {
+  const http::RouteSpec* route =
+      container_routes().match(request.method, http::split_target(request.target).path).route;
+  const bool is_stated = route != nullptr && route->max_body_bytes != http::kListenerLimit;
+  return std::max(kMaxApiBodyBytes, is_stated ? route->max_body_bytes : 0);
 }
 
 }  // namespace drivers

@@ -98,6 +98,9 @@ class EngineSteps {
   std::function<ports::Task<void>(container::Run, std::string id)> save_log;
 
  private:
+  /// After the name of a start: the owner of a memory file that records this node's stop request.
+  static constexpr const char* kStopMark = ".stopping";
+
   ports::Task<core::Result<void>> act(container::PullImage step);
   ports::Task<core::Result<void>> act(container::MakeContainer step);
   ports::Task<core::Result<void>> act(container::StartContainer step);

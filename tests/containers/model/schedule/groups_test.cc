@@ -9,6 +9,7 @@
 #include "containers/model/release/survival.h"
 #include "containers/model/schedule/rehearsal.h"
 #include "containers/model/schedule/schedule.h"
+#include "containers/model/state/full_disks.h"
 #include "containers/model/state/voters.h"
 #include "tests/base/support/golden.h"
 #include "tests/containers/model/network/network_world.h"

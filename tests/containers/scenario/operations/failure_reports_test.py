@@ -2,6 +2,7 @@
 import json
 
 import pytest
+import requests
 
 from conftest import wait_for
 from container_cluster import PATIENCE_SEC, ContainerCluster
@@ -38,8 +39,9 @@ def test_control_characters_from_docker_are_escaped(cluster):
 
 def test_only_a_deploy_may_have_a_body_above_10_mib(cluster):
     text = "x" * (11 << 20)
-    assert "10485760 bytes" in cluster.first.put("/v1/settings/failover", {"stop_grace": text}, status=413)["message"]
-    assert "10485760 bytes" in cluster.first.post("/v1/stacks/shop/rollback", {"version": text}, status=413)["message"]
+    for method, path in ("PUT", "/v1/settings/failover"), ("POST", "/v1/stacks/shop/rollback"):
+        response = requests.request(method, cluster.first.url + path, json={"version": text}, timeout=20)
+        assert response.status_code == 413 and "10485760 bytes" in response.text
     assert "10485760 bytes" not in cluster.first.put("/v1/stacks/large", {"unknown": text}, status=400)["message"]
 
 

@@ -20,8 +20,6 @@ services:
     stop_grace_period: 100ms
     volumes: ["./html:/html:ro", "./tls.key:/tls.key:ro"]
 """
-# On a busy machine, the deploy of a large directory can interrupt the quorum for seconds.
-SETTINGS = {"probe_interval": "1s", "fence_timeout": "10s", "node_timeout": "14s", "stop_grace": "1s"}
 KEY = "the-private-key"
 PAGE = b"a-page-of-the-site"
 
@@ -58,7 +56,7 @@ def stored(node):
 
 
 def test_uploads_outlive_a_key_rotation_a_lost_majority_and_a_lost_cluster(docker_network, tmp_path, request):
-    cluster = ContainerCluster(docker_network, tmp_path / "shared", names="ab", settings=SETTINGS)
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", names="ab")
     request.node.nodes = cluster.nodes.values()
     a, b = cluster.nodes.values()
     folder, remote, key = tmp_path / "site", tmp_path / "backup.git", tmp_path / "recovery-key"

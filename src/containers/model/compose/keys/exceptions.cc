@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "containers/model/compose/syntax/key_path.h"
+#include "containers/model/spec/parts.h"
 
 namespace container::compose {
 namespace {
@@ -39,15 +40,12 @@ std::string find_host_use(const ServiceSpec& spec) {
   }
   if (spec.network_mode == "host") return "uses the network";
   for (const PublishedPort& port : spec.ports) {
-    const bool has_address = !port.host_ip.empty() && port.host_ip != "0.0.0.0";
-    if (has_address || port.host_port == 0 || spec.network_mode == "bridge") {
+    if (has_host_address(port) || port.host_port == 0 || spec.network_mode == "bridge") {
       return fmt::format("publishes its port {} only on an address", port.container_port);
     }
   }
   if (!spec.engine.devices.empty()) return "uses the devices";
-  const auto is_gateway = [](std::string_view host) { return host.ends_with(":host-gateway"); };
-  return std::ranges::any_of(spec.extra_hosts, is_gateway) ? "resolves host-gateway to an address"
-                                                           : path_use;
+  return uses_host_gateway(spec) ? "resolves host-gateway to an address" : path_use;
 }
 
 void warn_of_host_use(const Place& place, const ServiceSpec& spec) {

@@ -27,10 +27,9 @@ constexpr std::uint64_t kMaxListedReplicas = 100;  // Bounds the lines of one se
 
 std::set<std::string> running_volumes(const State& state, const std::string& stack) {
   std::set<std::string> names;
-  for (auto at = state.instances.lower_bound({stack, "", 0});
-       at != state.instances.end() && at->first.stack == stack; ++at) {
-    if (at->second.seen.state != RunState::running || at->second.is_outdated) continue;
-    for (const VolumeUse& use : volumes_of(state, at->first)) names.insert(use.name);
+  for (const auto& [key, row] : stack_instances(state, stack)) {
+    if (row.seen.state != RunState::running || row.is_outdated) continue;
+    for (const VolumeUse& use : volumes_of(state, key)) names.insert(use.name);
   }
   return names;
 }

@@ -10,7 +10,6 @@
 #include "base/core/encoding/base64.h"
 #include "base/core/encoding/codec.h"
 #include "base/core/encoding/number.h"
-#include "base/ports/concurrency.h"
 #include "containers/model/compose/keys/relative_binds.h"
 #include "containers/model/compose/project/project_paths.h"
 #include "containers/service/api/asked.h"
@@ -59,13 +58,13 @@ bool is_mode_checkout_of(const std::string& sent, const std::string& deployed, P
 }
 
 /// Returns whether it has replaced the content.
-ports::Task<bool> replace_checkout(std::string& base64, std::string deployed, bool is_tree,
-                                   ProjectOwner owner) {
+bool replace_checkout(std::string& base64, const std::string& deployed, bool is_tree,
+                      ProjectOwner owner) {
   const auto sent = core::decode_base64(base64);
   const auto is_checkout = is_tree ? is_tree_checkout_of : is_mode_checkout_of;
-  if (!sent || *sent == deployed || !is_checkout(*sent, deployed, owner)) co_return false;
+  if (!sent || *sent == deployed || !is_checkout(*sent, deployed, owner)) return false;
   base64 = core::to_base64(deployed);
-  co_return true;
+  return true;
 }
 
 /// Null if the request lacks the file, or if the file is malformed.
@@ -102,8 +101,8 @@ ports::Task<core::Result<container::Words>> keep_deployed_owners(ApiCall& call) 
           call.options.secrets.open(container::place_of_file(row->first, entry.first), *deployed);
     }
     if (!deployed) continue;  // A deploy is the remedy for a lost upload.
-    auto replacing = replace_checkout(*sent, std::move(*deployed), source.is_tree, owner);
-    const bool is_kept = co_await ports::run_on(call.options.worker, std::move(replacing));
+    const bool is_kept = co_await call.compute(
+        [&] { return replace_checkout(*sent, *deployed, source.is_tree, owner); });
     if (is_kept) kept.insert(container::compose::source_text(source.path));
   }
   if (kept.empty()) co_return container::Words();

@@ -13,6 +13,7 @@
 #include "containers/model/placement/drives.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/format.h"
+#include "containers/model/state/full_disks.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
 #include "containers/model/volume_backups/backup_schedule.h"
@@ -269,6 +270,7 @@ ApiJson failover_settings_json(const State& state) {
   for (auto& [name, value] : named_values(state.settings)) json[name] = std::move(value);
   json["version"] = core::raw(state.settings_version);
   json["graces"] = std::move(graces);
+  json["is_stop_grace_set"] = has_explicit_grace(state.settings);
   json["warnings"] = container::timing_warnings(state.settings, state.stacks);
   json["unfenced_drives"] = ApiJson::array();
   for (const auto& [drive, id] : state.drive_ids) {

@@ -101,14 +101,12 @@ Task<std::set<std::string>> find_retagged(ContainerService& service, const Stack
   const container::StatePtr view = service.view();
   const std::string& stack = draft.command.name;
   std::set<core::NodeId> nodes;
-  for (auto at = view->instances.lower_bound({stack, "", 0});
-       at != view->instances.end() && at->first.stack == stack; ++at) {
-    const auto node = view->nodes.find(at->second.node);
+  for (const auto& [key, row] : stack_instances(*view, stack)) {
+    const auto node = view->nodes.find(row.node);
     if (node == view->nodes.end() || !node->second.is_reachable) continue;
     // An earlier release does not know the request.
     if (node->second.facts.newest_format < container::feature::kComposeParity.level) continue;
-    if (keeps_local_name(deployed, draft.command.spec, at->first.service))
-      nodes.insert(node->first);
+    if (keeps_local_name(deployed, draft.command.spec, key.service)) nodes.insert(node->first);
   }
   TaskGroup<core::NodeId, core::Result<Words>> checks(executor);
   for (const core::NodeId node : nodes) checks.start(node, service.retagged_services(node, stack));

@@ -8,7 +8,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/ports/concurrency.h"
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/release/deploy_forecast.h"
@@ -64,13 +63,13 @@ void encrypt_environments(const ApiCall& call, DeployStack& command) {
                     command);
 }
 
-void compare_with_scale(const ApiCall& call, DeployRequest& draft) {
-  const container::StatePtr view = call.service.view();
-  const auto row = view->stacks.find(draft.command.name);
-  if (row == view->stacks.end()) return;
+void compare_with_scale(const container::State& state, const container::SecretBox& secrets,
+                        DeployRequest& draft) {
+  const auto row = state.stacks.find(draft.command.name);
+  if (row == state.stacks.end()) return;
   if (draft.command.inputs && row->second.inputs && !row->second.inputs->replicas.empty()) {
-    DeployStack command = with_upload_refs(row->first, draft.command, call.options.secrets);
-    keep_matching_scale(with_upload_refs(row->first, row->second, call.options.secrets), command);
+    DeployStack command = with_upload_refs(row->first, draft.command, secrets);
+    keep_matching_scale(with_upload_refs(row->first, row->second, secrets), command);
     draft.command.inputs->replicas = command.inputs->replicas;
   }
   const Words resets = scale_reset_warnings(row->first, row->second, draft.command.spec);
@@ -122,7 +121,8 @@ ports::Task<DeployPlan> plan_deploy(const ApiCall& call, DeployRequest requested
   DeployPlan plan;
   plan.draft = co_await resolve_images(call.service, std::move(requested), std::move(skipped));
   plan.settled = co_await settle_volumes(call, plan.draft, is_preview);
-  compare_with_scale(call, plan.draft);
+  const container::StatePtr view = call.service.view();
+  co_await call.compute([&] { compare_with_scale(*view, call.options.secrets, plan.draft); });
   co_return plan;
 }
 
@@ -150,7 +150,8 @@ container::Texts kept_image_ids(const container::StackSpec& spec) {
 /// pulls nothing, so only a missing image with `pull_policy: never` is an error.
 ApiTask preview_services(const ApiCall& call, DeployRequest& draft, Words unbuilt) {
   const container::StatePtr view = call.service.view();
-  CO_TRY(const auto forecasts, forecast_deploy(*view, draft.command, call.options.secrets));
+  const auto forecast = [&] { return forecast_deploy(*view, draft.command, call.options.secrets); };
+  CO_TRY(const auto forecasts, co_await call.compute(forecast));
   CO_TRY(const bool is_forced, flag_in(call.body, "force", false));
   CO_TRY(auto settled, co_await settle_deploy(call, view, draft.command, is_forced));
   container::StackSpec local = draft.command.spec;
@@ -181,12 +182,14 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
     co_return tl::unexpected(plan.settled.error());
   }
   DeployRequest& draft = plan.draft;
-  ApiJson response{
-      {"name", draft.command.name},
-      {"change", definition_change(*call.service.view(), draft.command, call.options.secrets)},
-      {"warnings", draft.warnings},
-      {"unresolved", unresolved_services(draft.command.spec)},
-      {"image_ids", kept_image_ids(draft.command.spec)}};
+  const container::StatePtr view = call.service.view();
+  const char* change = co_await call.compute(
+      [&] { return definition_change(*view, draft.command, call.options.secrets); });
+  ApiJson response{{"name", draft.command.name},
+                   {"change", change},
+                   {"warnings", draft.warnings},
+                   {"unresolved", unresolved_services(draft.command.spec)},
+                   {"image_ids", kept_image_ids(draft.command.spec)}};
   response.update(draft.volumes);
   if (!plan.settled) {
     response["refusal"] = plan.settled.error().context;
@@ -301,17 +304,15 @@ ports::Task<core::Result<container::StatePtr>> view_for_deploy(const ApiCall& ca
   co_return whole;
 }
 
-ports::Task<core::Result<DeployRequest>> parse_deploy(ApiCall& call, container::StatePtr view) {
-  co_return read_deploy_request(*view, call.name, call.body, call.options.secrets,
-                                &call.diagnostics);
-}
-
 ApiTask run_deploy(ApiCall& call, bool is_dry) {
   co_await await_registration(call);
-  CO_TRY(container::StatePtr base, co_await view_for_deploy(call));
+  CO_TRY(const container::StatePtr base, co_await view_for_deploy(call));
   CO_TRY(const Words owners, co_await keep_deployed_owners(call));
-  auto parsing = parse_deploy(call, std::move(base));
-  CO_TRY(DeployRequest requested, co_await ports::run_on(call.options.worker, std::move(parsing)));
+  const auto parse = [&] {
+    return read_deploy_request(*base, call.name, call.body, call.options.secrets,
+                               &call.diagnostics);
+  };
+  CO_TRY(DeployRequest requested, co_await call.compute(parse));
   requested.warnings.insert(requested.warnings.end(), owners.begin(), owners.end());
   CO_TRY(const auto pull_wait, pull_wait_in(call.body));
   encrypt_environments(call, requested.command);
@@ -387,7 +388,7 @@ ApiTask propose_rollback(const ApiCall& call, RollbackRequest request, bool is_d
 }  // namespace
 
 core::Result<ApiTask> deploy_stack(ApiCall& call) {
-  TRY(const bool is_dry, call.parse_change(true));
+  TRY(const bool is_dry, call.parse_change());
   return run_deploy(call, is_dry);
 }
 

@@ -59,8 +59,7 @@ ports::Task<LackedImages> survey_images(const ApiCall& call, StatePtr state,
   co_return lacked;
 }
 
-ports::Task<ApiJson> judge_as_json(StatePtr settled, std::string stack, LackedImages lacked) {
-  const container::Survival survival = judge_survival(*settled, stack, lacked);
+ApiJson json_of(const container::Survival& survival) {
   ApiJson losses = ApiJson::array();
   for (const container::Loss& loss : survival.losses) {
     losses.push_back(ApiJson{{"node", text_or_null(loss.node)},
@@ -69,20 +68,9 @@ ports::Task<ApiJson> judge_as_json(StatePtr settled, std::string stack, LackedIm
                              {"reason", loss.reason},
                              {"remedy", loss.remedy}});
   }
-  co_return ApiJson{{"survives", survival.survives ? ApiJson(*survival.survives) : ApiJson()},
-                    {"text", survival.text},
-                    {"losses", std::move(losses)}};
-}
-
-ports::Task<StatePtr> settle_view(StatePtr view, std::string stack) {
-  co_return std::make_shared<const container::State>(settled_state(*view, stack));
-}
-
-ports::Task<core::Result<StatePtr>> settle_command(StatePtr view, container::DeployStack command,
-                                                   bool is_forced) {
-  CO_TRY(container::State settled, settled_state(*view, command));
-  if (!is_forced && !command.stops) CO_TRY_VOID(check_replacements(*view, settled, command.name));
-  co_return std::make_shared<const container::State>(std::move(settled));
+  return ApiJson{{"survives", survival.survives ? ApiJson(*survival.survives) : ApiJson()},
+                 {"text", survival.text},
+                 {"losses", std::move(losses)}};
 }
 
 }  // namespace
@@ -91,23 +79,26 @@ ports::Task<ApiJson> survival_json(const ApiCall& call, StatePtr settled, std::s
                                    container::Words unbuilt) {
   container::StackSpec spec = settled->stacks.at(stack).spec;
   for (const std::string& name : unbuilt) spec.services.erase(name);
-  LackedImages lacked = co_await survey_images(call, settled, std::move(spec));
-  auto judging = judge_as_json(std::move(settled), std::move(stack), std::move(lacked));
-  co_return co_await ports::run_on(call.options.worker, std::move(judging));
+  const LackedImages lacked = co_await survey_images(call, settled, std::move(spec));
+  co_return json_of(co_await call.compute([&] { return judge_survival(*settled, stack, lacked); }));
 }
 
 ApiTask deployed_survival_json(const ApiCall& call, std::string stack) {
-  StatePtr view = call.service.view();
+  const StatePtr view = call.service.view();
   if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
-  auto settling = settle_view(std::move(view), stack);
-  StatePtr settled = co_await ports::run_on(call.options.worker, std::move(settling));
+  StatePtr settled = co_await call.compute(
+      [&] { return std::make_shared<const container::State>(settled_state(*view, stack)); });
   co_return co_await survival_json(call, std::move(settled), std::move(stack), container::Words());
 }
 
 ports::Task<core::Result<StatePtr>> settle_deploy(const ApiCall& call, StatePtr view,
-                                                  container::DeployStack command, bool is_forced) {
-  auto settling = settle_command(std::move(view), std::move(command), is_forced);
-  co_return co_await ports::run_on(call.options.worker, std::move(settling));
+                                                  const container::DeployStack& command,
+                                                  bool is_forced) {
+  co_return co_await call.compute([&]() -> core::Result<StatePtr> {
+    TRY(container::State settled, settled_state(*view, command));
+    if (!is_forced && !command.stops) TRY_VOID(check_replacements(*view, settled, command.name));
+    return std::make_shared<const container::State>(std::move(settled));
+  });
 }
 
 }  // namespace drivers

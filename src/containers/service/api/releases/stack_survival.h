@@ -18,7 +18,7 @@ ApiTask deployed_survival_json(const ApiCall& call, std::string stack);
 /// Unless `is_forced`, it fails as check_replacements() does.
 ports::Task<core::Result<container::StatePtr>> settle_deploy(const ApiCall& call,
                                                              container::StatePtr view,
-                                                             container::DeployStack command,
+                                                             const container::DeployStack& command,
                                                              bool is_forced);
 
 inline ApiTask show_stack_survival(ApiCall& call) {

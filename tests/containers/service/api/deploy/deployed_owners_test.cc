@@ -60,17 +60,13 @@ TEST_F(DeployedOwnersTest, OnlyAChangeToTheProjectsOwnerIsIgnored) {
 
 class LargeUploadTest : public DeployedOwnersTest {};
 
-TEST_F(LargeUploadTest, ALargeDirectoryNeedsItsFormatLevelAndOnlyADeployMayBeThatLarge) {
+TEST_F(LargeUploadTest, ALargeDirectoryNeedsItsFormatLevel) {
   const ApiJson large = checkout(0, file_of(0, 0644, std::string(8 << 20, 'x')));
   upgrade_nodes();
   service.world.apply(container::SetFormatLevel{.level = 10});
   EXPECT_THAT(put(large).dump(), HasSubstr("finalize-upgrade"));
   service.world.apply(container::SetFormatLevel{.level = container::kNewestFormat});
   EXPECT_TRUE(put(large).contains("version"));
-  EXPECT_EQ(
-      call(core::HttpMethod::post, "/v1/stacks/shop/rollback", std::string(11 << 20, ' ') + "{}")
-          .status,
-      400U);
 }
 
 }  // namespace drivers::deployed_owners_test
