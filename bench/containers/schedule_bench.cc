@@ -7,7 +7,9 @@
 
 #include "base/core/check.h"
 #include "containers/model/apply/apply.h"
+#include "containers/model/release/survival.h"
 #include "containers/model/schedule/schedule.h"
+#include "containers/model/state/format.h"
 
 namespace {
 
@@ -27,6 +29,7 @@ container::NodeFacts facts(std::uint32_t node) {
   facts.labels["zone"] = std::to_string(node % 3);
   facts.drives["shared"] = {.is_replicated = true, .id = "7"};
   facts.capacity = {.nano_cpus = 64'000'000'000, .memory_bytes = std::uint64_t{256} << 30};
+  facts.newest_format = container::kNewestFormat;
   facts.has_guard = facts.has_engine = true;
   return facts;
 }
@@ -106,6 +109,27 @@ void BM_OneNodeSilent(benchmark::State& bench) {
   plan(bench, state);
 }
 BENCHMARK(BM_OneNodeSilent)->Unit(benchmark::kMillisecond);
+
+/// Deploys one stack whose services all write to one path, and places it.
+void BM_PlaceOneGroup(benchmark::State& bench) {
+  const State before = waiting(3);
+  container::StackSpec spec;
+  spec.resolved = container::resolve_behavior({.has_failover_defaults = true});
+  for (std::int64_t i = 0; i < bench.range(0); ++i) {
+    container::ServiceSpec service = stack().services.at("db");
+    service.name = "db" + std::to_string(i);
+    service.mounts.front().path = "group";
+    spec.services[service.name] = service;
+  }
+  for (auto _ : bench) {
+    State state = before;
+    run(state, container::SetFormatLevel{.level = container::kNewestFormat});
+    run(state, container::DeployStack{.name = "big", .spec = spec, .source = "", .variables = {}});
+    for (const auto& command : container::plan_schedule(state, 0)) run(state, command);
+    benchmark::DoNotOptimize(container::judge_survival(state, "big"));
+  }
+}
+BENCHMARK(BM_PlaceOneGroup)->Arg(10)->Arg(100)->Arg(500)->Unit(benchmark::kMillisecond);
 
 void BM_ApplyAll(benchmark::State& bench) {
   const State before = waiting();

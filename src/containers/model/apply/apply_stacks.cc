@@ -309,6 +309,7 @@ Outcome deploy_resolved(State& state, const DeployStack& command) {
   if (!is_there) carry_operator_state(first_operator_state(state, command), row);
   if (is_there) supersede(state, command, row);
   state.stacks.insert_or_assign(command.name, std::move(row));
+  derive_groups(state, command.name);
   mark_driver_volumes(state, command.name);
   settle_slots(state, command.name);
   if (command.stops) withdraw_stopped(state, command.name);
@@ -367,6 +368,7 @@ Outcome apply_one(State& state, const RemoveStack& command) {
     note_backup_change(state, command.at_ms);
   }
   state.stacks.erase(command.name);
+  state.groups.erase(command.name);
   note(state, command.at_ms, "stack-removed", command.name);
   return {};
 }
@@ -388,7 +390,7 @@ Outcome apply_one(State& state, const MoveInstance& command) {
   if (goes_to == command.to) return {.verdict = Verdict::redundant};
 
   std::vector<Instances::iterator> group;
-  for (const InstanceKey& key : beside(stack, command.instance)) {
+  for (const InstanceKey& key : beside(state, command.instance)) {
     const auto member = state.instances.find(key);
     const bool leaves_data = !pins_against(state, key, command.to).empty();
     if (!find_missing_drive(state, key, to->second).empty() ||

@@ -176,6 +176,23 @@ core::Result<void> check_lone_writer(const State& state, const std::string& stac
       name, place_of(claims.front()), way, kShareWriters);
 }
 
+/// Each member claims each path, and placing it compares those claims with the other members'.
+core::Result<void> check_group_sizes(const std::string& stack, const StackSpec& spec) {
+  if (!spec.behavior().groups_by_path) return {};
+  for (const Group& group : groups_of(spec).all) {
+    if (group.drive_paths.empty()) continue;
+    const std::size_t members = members_of(group, stack, spec).size();
+    const std::size_t paths = group.drive_paths.size();
+    if (members <= kMaxGroupMembers && members * paths <= kMaxGroupClaims) continue;
+    return refuse_stack(
+        "the group of service {} has {} instances and writes to {} volumes on drives; the limits "
+        "are {} instances, and {} for instances times volumes. Share fewer volumes between its "
+        "services",
+        group.services.begin()->first, members, paths, kMaxGroupMembers, kMaxGroupClaims);
+  }
+  return {};
+}
+
 }  // namespace
 
 core::Result<void> check_writers(const State& state, const std::string& stack,
@@ -183,6 +200,7 @@ core::Result<void> check_writers(const State& state, const std::string& stack,
   const std::map<std::string, Drive> drives = replicated_drives(state);
   TRY_VOID(check_one_off_writers(state, stack, spec, drives));
   if (drives.empty()) return {};
+  TRY_VOID(check_group_sizes(stack, spec));
   std::set<Writer> writers;
   const auto add = [&writers](const std::string& of, const std::string& service,
                               const std::vector<Claim>& claims) {

@@ -34,6 +34,9 @@ class StateCheck {
     expect(writers_ == state_.writers,
            "the index of drive writers does not match the running containers");
     check_writers();
+    decltype(State::groups) groups;
+    for (const auto& [name, row] : state_.stacks) groups[name] = groups_of(row.spec);
+    expect(groups == state_.groups, "the index of groups does not match the stacks");
     return broken_.empty() ? check_network(state_) : broken_;
   }
 

@@ -149,6 +149,7 @@ bool decode_part(core::CborReader& in, std::uint8_t kind, State& state) {
 
 /// Fills in what follows from the rows.
 void derive(State& state) {
+  for (const auto& [name, row] : state.stacks) derive_groups(state, name);
   for (const auto& [key, row] : state.instances) {
     for (const Claim& claim : row.claims) state.writers.insert({claim, {key, row.epoch}});
     for (const auto& [name, address] : row.addresses)

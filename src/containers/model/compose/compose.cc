@@ -22,6 +22,7 @@
 #include "containers/model/compose/project/loader.h"
 #include "containers/model/compose/rules.h"
 #include "containers/model/compose/service.h"
+#include "containers/model/compose/syntax/nearest.h"
 #include "containers/model/compose/syntax/plain_text.h"
 #include "containers/model/compose/syntax/yaml.h"
 #include "containers/model/state/names.h"
@@ -58,7 +59,12 @@ void read_stack_options(const Place& root) {
       } else if (option.key() == "failover_defaults") {
         reading.failover_defaults = read_truth(option);
       } else {
-        option.say_of_key(Severity::warning, "this key is ignored: move it under a service");
+        const std::string_view meant =
+            nearest(option.key(), {"swarm", "compose_defaults", "failover_defaults"});
+        option.say_of_key(Severity::warning,
+                          meant.empty()
+                              ? "this key is ignored: move it under a service"
+                              : fmt::format("this key is ignored; did you mean `{}`?", meant));
       }
     }
   }

@@ -10,16 +10,13 @@ namespace container {
 namespace {
 
 /// A one-off run belongs to the group of the service that it was made from.
-std::set<Storage> group_drive_paths(const State& state, InstanceKey instance) {
+const Group* find_claiming_group(const State& state, InstanceKey instance) {
   if (const DeployCause& cause = state.stacks.at(instance.stack).cause;
       cause.kind == DeployCause::Kind::run) {
     const std::size_t dot = cause.service.find('.');
     instance = {cause.service.substr(0, dot), cause.service.substr(dot + 1), 1};
   }
-  const auto stack = state.stacks.find(instance.stack);
-  if (stack == state.stacks.end() || !stack->second.spec.behavior().groups_by_path) return {};
-  Group group = group_of(stack->second.spec, instance.service);
-  return group.contains(instance) ? std::move(group.drive_paths) : std::set<Storage>();
+  return find_group(state, instance);
 }
 
 /// Whether `other` may write to a path from the node on which the placed `holder` does. A deploy
@@ -46,10 +43,13 @@ std::vector<Claim> claims_of(const State& state, const InstanceKey& instance,
   mounted.may_share_writers = find_spec(state, instance)->may_share_writers;
   mounted.mounts = drive_mounts_of(state, instance);
   std::vector<Claim> claims = write_claims_of(mounted, drives);
-  for (const Storage& path : group_drive_paths(state, instance)) {
+  const Group* group = find_claiming_group(state, instance);
+  if (group == nullptr) return claims;
+  const std::vector<Claim> own = claims;
+  for (const Storage& path : group->drive_paths) {
     const auto drive = drives.find(path.drive);
     if (drive == drives.end() || !drive->second.is_replicated) continue;
-    if (std::ranges::count(claims, Claim{path.drive, path.path}) > 0) continue;
+    if (std::ranges::count(own, Claim{path.drive, path.path}) > 0) continue;
     claims.push_back({.drive = path.drive, .path = path.path, .is_member = true});
   }
   std::ranges::sort(claims);

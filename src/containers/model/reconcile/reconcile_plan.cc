@@ -123,6 +123,14 @@ class Planner {
     return !owner.empty() && owner != found.network_owner;
   }
 
+  /// `docker start` has given the owner of this running container's network a new namespace.
+  bool has_restarted_owner(const Found& found) const {
+    if (found.network_owner.empty() || network_owner_container(found.run).empty()) return false;
+    const InstanceKey& key = found.run.instance;
+    const InstanceKey owner{key.stack, network_owner(*find_spec(facts_.state, key)), 1};
+    return facts_.state.instances.at(owner).seen.is_stopped_by_user;
+  }
+
   /// C06, C08: side by side, each with its own time.
   void stop_all(const std::vector<const Found*>& containers) {
     for (const Found* found : containers) {
@@ -202,7 +210,7 @@ class Planner {
       case Found::State::running:
         // A guard that died is back soon, or what it guarded stops (rule Q22).
         if (found.is_dead || (!row.claims.empty() && !facts_.has_guard)) return end(found);
-        if (writes_to_lost_drive(run)) return end(found);
+        if (writes_to_lost_drive(run) || has_restarted_owner(found)) return end(found);
         return watch(run, row, found);
       case Found::State::ended: return restart(run, row, found);
     }

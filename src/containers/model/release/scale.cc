@@ -146,6 +146,7 @@ core::Result<ScalePlan> plan_scale(const State& state, const std::string& stack,
   if (obstacle.empty() && replicas > current->replicas && !state.volumes.rows.empty()) {
     State after = state;
     after.stacks.at(stack).spec = command.spec;
+    derive_groups(after, stack);
     for (const auto& [name, text] : find_separated_volumes(state, after, stack)) {
       obstacle += fmt::format("{}volume {} {}", obstacle.empty() ? "" : ".\n", name, text);
     }

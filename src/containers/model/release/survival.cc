@@ -13,6 +13,7 @@
 #include "containers/model/release/survival_remedies.h"
 #include "containers/model/schedule/drain.h"
 #include "containers/model/schedule/explain.h"
+#include "containers/model/schedule/filters.h"
 #include "containers/model/schedule/rehearsal.h"
 #include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
@@ -29,12 +30,52 @@ bool is_wanted_up(const State& state, const InstanceKey& key, const InstanceRow&
   return !is_completed(row) && !is_stopped(state, key, row);
 }
 
+bool waits_for_image(const State& state, const InstanceKey& key, const InstanceRow& row) {
+  const NodeRow* node = find_node(state, row.node);
+  return node != nullptr && !has_running_container(row.seen) &&
+         lacks_image(*node, *find_spec(state, key));
+}
+
+/// Lets the scheduler move the instances whose node turns out to lack their image.
+void move_to_images(State& state, const std::string& stack) {
+  bool has_waiting = false;
+  for (auto& [key, row] : stack_instances(state, stack)) {
+    if (!is_wanted_up(state, key, row) || !waits_for_image(state, key, row)) continue;
+    row.seen.state = RunState::waiting;
+    has_waiting = true;
+  }
+  if (has_waiting) schedule_until_settled(state);
+}
+
+std::set<core::NodeId> nodes_in_use(const State& state, const std::string& stack) {
+  std::set<core::NodeId> hosts;
+  for (const auto& [key, row] : stack_instances(state, stack)) hosts.insert(row.node);
+  hosts.erase(core::NodeId{});
+  return hosts;
+}
+
 class LossFinder {
  public:
   LossFinder(const State& state, const std::string& stack) : state_(state), stack_(stack) {}
 
   /// Services that have no instance on any node now.
   void find_unplaced() { find_absent(state_, ""); }
+
+  /// The scheduler places a group even if two of its members publish the same port.
+  void find_port_conflicts() {
+    std::map<core::NodeId, std::vector<TakenPort>> taken;
+    for (const auto& [key, row] : stack_instances(state_, stack_)) {
+      if (row.node == core::NodeId{} || !is_wanted_up(state_, key, row)) continue;
+      for (const PublishedPort& port : find_spec(state_, key)->ports) {
+        if (port.host_port == 0 || port.mode == PortMode::ingress) continue;
+        const auto other = std::ranges::find_if(taken[row.node], [&, &own = key](const auto& one) {
+          return *one.holder != own && is_same_port(one.port, port);
+        });
+        if (other != taken[row.node].end()) add(port_loss(*other, key), key.service);
+        taken[row.node].push_back({port, &key});
+      }
+    }
+  }
 
   void find_losses_with(core::NodeId id, bool hosts_stack) {
     const std::string& node = state_.nodes.at(id).name;
@@ -51,9 +92,7 @@ class LossFinder {
     std::set<std::string> pinned;
     for (const auto& [key, row] : stack_instances(state_, stack_)) {
       if (row.node != id || !is_wanted_up(state_, key, row)) continue;
-      for (const InstanceKey& member : beside(state_.stacks.at(stack_).spec, key)) {
-        if (find_data_loss(key, member, id)) pinned.insert(key.service);
-      }
+      if (find_data_loss(key, id)) pinned.insert(key.service);
     }
     find_absent(rehearse_death(state_, id).after, node, pinned);
   }
@@ -61,13 +100,13 @@ class LossFinder {
   std::vector<Loss> take() { return std::move(losses_); }
 
  private:
-  void add(Loss loss, const std::string& service) {
-    auto same = std::ranges::find_if(losses_, [&loss](const Loss& one) {
-      return one.node == loss.node && one.reason == loss.reason;
-    });
-    if (same == losses_.end()) same = losses_.insert(same, std::move(loss));
-    if (!service.empty() && std::ranges::count(same->services, service) == 0) {
-      same->services.push_back(service);
+  /// The calls for one service follow each other.
+  void add(const Loss& loss, const std::string& service) {
+    const auto [at, is_new] = positions_.try_emplace({loss.node, loss.reason}, losses_.size());
+    if (is_new) losses_.push_back(loss);
+    Words& services = losses_[at->second].services;
+    if (!service.empty() && (services.empty() || services.back() != service)) {
+      services.push_back(service);
     }
   }
 
@@ -92,13 +131,19 @@ class LossFinder {
     }
   }
 
-  /// Whether data of `member` on the node keeps `key` from running elsewhere, or would stay behind.
-  bool find_data_loss(const InstanceKey& key, const InstanceKey& member, core::NodeId node) {
+  /// Whether data on the node keeps the instance from running elsewhere, or would stay behind.
+  bool find_data_loss(const InstanceKey& key, core::NodeId node) {
     bool has_found = false;
-    for (const DataPin& pin : data_pins(state_, member)) {
-      if (pin.node != node || (pin.may_fail_over && member != key)) continue;
-      add(data_loss(state_, member, pin), key.service);
-      has_found = true;
+    for (const InstanceKey& member : beside(state_, key)) {
+      const auto [known, is_new] = data_losses_.try_emplace(member);
+      for (const DataPin& pin : is_new ? data_pins(state_, member) : std::vector<DataPin>()) {
+        known->second.emplace_back(pin, data_loss(state_, member, pin));
+      }
+      for (const auto& [pin, loss] : known->second) {
+        if (pin.node != node || (pin.may_fail_over && member != key)) continue;
+        add(loss, key.service);
+        has_found = true;
+      }
     }
     return has_found;
   }
@@ -109,14 +154,13 @@ class LossFinder {
     for (const auto& [key, row] : stack_instances(after, stack_)) {
       const NodeRow* host = find_node(after, row.node);
       const bool has_node = host != nullptr && (node.empty() || host->is_reachable);
-      const bool has_moved = row.epoch != state_.instances.at(key).epoch;
-      if (!is_wanted_up(after, key, row) ||
-          (has_node && !(has_moved && lacks_image(*host, *find_spec(after, key))))) {
+      if (!is_wanted_up(after, key, row) || (has_node && !waits_for_image(after, key, row))) {
         known.insert(key.service);
       }
       absent.try_emplace(key.service, key);
     }
     std::optional<Board> board;
+    std::map<InstanceKey, Loss> of_groups;  // By the first member.
     for (const auto& [service, key] : absent) {
       if (known.contains(service) || unplaced_.contains(service)) continue;
       if (node.empty()) unplaced_.insert(service);
@@ -125,7 +169,9 @@ class LossFinder {
         continue;
       }
       if (!board) board.emplace(after);
-      add(placement_loss(after, key, node, explain(*board, key).text), service);
+      const auto [loss, is_new] = of_groups.try_emplace(beside(after, key).front());
+      if (is_new) loss->second = placement_loss(after, key, node, explain(*board, key).text);
+      add(loss->second, service);
     }
   }
 
@@ -133,6 +179,8 @@ class LossFinder {
   const std::string& stack_;
   std::set<std::string> unplaced_;
   std::vector<Loss> losses_;
+  std::map<std::pair<std::string, std::string>, std::size_t> positions_;  // By node and reason.
+  std::map<InstanceKey, std::vector<std::pair<DataPin, Loss>>> data_losses_;
 };
 
 /// The effect and the first remedy of the losses with one node.
@@ -155,14 +203,18 @@ std::string effect_text(std::span<const Loss> losses) {
 }
 
 /// `losses` has those of each node together.
-std::string survival_text(const std::string& stack, std::span<const Loss> losses) {
+std::string survival_text(const std::string& stack, std::span<const Loss> losses,
+                          bool has_all_nodes) {
   if (losses.empty()) return stack + " survives the loss of any one node";
   std::vector<std::pair<std::string, Words>> effects;  // With the nodes that have each.
   while (!losses.empty()) {
     const std::string& node = losses.front().node;
     const auto count = static_cast<std::size_t>(std::ranges::count(losses, node, &Loss::node));
     const std::string effect = effect_text(losses.first(count));
-    if (node.empty()) return fmt::format("{} is incomplete even with all nodes: {}", stack, effect);
+    if (node.empty()) {
+      return fmt::format("{} is incomplete {}: {}", stack,
+                         has_all_nodes ? "even with all nodes" : "while a node is down", effect);
+    }
     auto same = std::ranges::find(effects, effect, &std::pair<std::string, Words>::first);
     if (same == effects.end()) same = effects.emplace(same, effect, Words());
     same->second.push_back(node);
@@ -176,10 +228,13 @@ std::string survival_text(const std::string& stack, std::span<const Loss> losses
                      effects.size() > parts.size() ? ". --json lists further nodes" : "");
 }
 
-/// Whether the deploy takes away a running instance of `key`, or of a service that `key` renames.
-bool replaces_running(const State& before, const State& after, const InstanceKey& key) {
+/// A running instance that the deploy takes away for `key`: itself, another replica, or one of a
+/// service that `key` renames.
+std::optional<InstanceKey> find_replaced(const State& before, const State& after,
+                                         const InstanceKey& key) {
   const bool is_added = find_spec(before, key) == nullptr;
-  return std::ranges::any_of(stack_instances(before, key.stack), [&](const auto& old) {
+  const auto instances = stack_instances(before, key.stack);
+  const auto found = std::ranges::find_if(instances, [&](const auto& old) {
     const NodeRow* node = find_node(before, old.second.node);
     if (!has_running_container(old.second.seen) || node == nullptr || !node->is_reachable ||
         !node->facts.has_engine || node->availability == Availability::drained) {
@@ -189,6 +244,7 @@ bool replaces_running(const State& before, const State& after, const InstanceKey
     if (!is_added) return old.first == key || (old.first.service == key.service && is_gone);
     return is_gone && find_spec(before, old.first)->image == find_spec(after, key)->image;
   });
+  return found == instances.end() ? std::nullopt : std::optional(found->first);
 }
 
 }  // namespace
@@ -240,10 +296,15 @@ core::Result<void> check_replacements(const State& before, const State& settled,
   std::optional<Board> board;
   for (const auto& [key, row] : stack_instances(settled, stack)) {
     if (row.node != core::NodeId{} || !is_wanted_up(settled, key, row)) continue;
-    if (!replaces_running(before, settled, key)) continue;
+    const std::optional<InstanceKey> old = find_replaced(before, settled, key);
+    if (!old) continue;
     if (!board) board.emplace(settled);
     const Explanation why = explain(*board, key);
-    if (why.is_unschedulable) return refuse(key.service, why.text);
+    if (!why.is_unschedulable) continue;
+    return refuse(old->service,
+                  old->service == key.service
+                      ? why.text
+                      : fmt::format("for the new service {}, {}", key.service, why.text));
   }
   for (const auto& [key, row] : stack_instances(before, stack)) {
     const ServiceSpec* service = find_spec(settled, key);
@@ -270,9 +331,7 @@ std::set<std::string> local_images(const StackSpec& spec) {
 
 Survival judge_survival(State settled, const std::string& stack,
                         const std::map<core::NodeId, Words>& lacked) {
-  std::set<core::NodeId> hosts;
-  for (const auto& [key, row] : stack_instances(settled, stack)) hosts.insert(row.node);
-  hosts.erase(core::NodeId{});
+  std::set<core::NodeId> hosts = nodes_in_use(settled, stack);
   if (hosts.size() > kMaxRehearsedNodes) {
     return {.survives = std::nullopt,
             .text = fmt::format("{} runs on more than {} nodes, so its failover was not checked",
@@ -284,8 +343,11 @@ Survival judge_survival(State settled, const std::string& stack,
     Words& known = node.facts.lacked_images;
     known.insert(known.end(), images->second.begin(), images->second.end());
   }
+  move_to_images(settled, stack);
+  hosts = nodes_in_use(settled, stack);
   LossFinder finder(settled, stack);
   finder.find_unplaced();
+  finder.find_port_conflicts();
   for (const auto& [id, node] : settled.nodes) {
     if (node.is_reachable && node.epoch != core::Epoch{}) {
       finder.find_losses_with(id, hosts.contains(id));
@@ -293,7 +355,7 @@ Survival judge_survival(State settled, const std::string& stack,
   }
   Survival survival{.survives = std::nullopt, .losses = finder.take()};
   survival.survives = survival.losses.empty();
-  survival.text = survival_text(stack, survival.losses);
+  survival.text = survival_text(stack, survival.losses, find_unreachable(settled) == nullptr);
   return survival;
 }
 

@@ -20,7 +20,7 @@ inline constexpr std::size_t kMaxRehearsedNodes = 50;
 
 struct Loss {
   enum class Cause : std::uint8_t { quorum, storage, data, image, placement };
-  std::string node;  // Empty: the services cannot run even with all nodes.
+  std::string node;  // Empty: the services cannot run now.
   Cause cause = Cause::placement;
   Words services = {};
   std::string reason = {};

@@ -60,6 +60,13 @@ std::string volume_remedy(const State& state, const VolumeKey& volume) {
 
 }  // namespace
 
+const NodeRow* find_unreachable(const State& state, const std::string& except) {
+  for (const auto& [id, node] : state.nodes) {
+    if (!node.is_reachable && node.epoch != core::Epoch{} && node.name != except) return &node;
+  }
+  return nullptr;
+}
+
 std::string quorum_remedy(const State& state) {
   for (const auto& [id, node] : state.nodes) {
     if (node.role == NodeRole::voter && !node.is_reachable) {
@@ -108,13 +115,27 @@ Loss image_loss(const State& after, const InstanceKey& instance, const std::stri
 Loss placement_loss(const State& after, const InstanceKey& instance, const std::string& node,
                     const std::string& explanation) {
   const StackSpec& stack = after.stacks.at(instance.stack).spec;
-  const bool is_constrained = std::ranges::any_of(beside(stack, instance), [&](const auto& one) {
-    return !stack.services.at(one.service).constraints.empty();
-  });
+  bool is_constrained = false;
+  bool has_reservations = false;
+  for (const InstanceKey& member : beside(after, instance)) {
+    const ServiceSpec& service = stack.services.at(member.service);
+    is_constrained = is_constrained || !service.constraints.empty();
+    has_reservations = has_reservations || service.reservations != Resources{};
+  }
+  const NodeRow* down = find_unreachable(after, node);
   return {.node = node,
           .reason = explanation,
-          .remedy = fmt::format("{}add a suitable node with {}",
-                                is_constrained ? "change the constraints, or " : "", kAddNode)};
+          .remedy = fmt::format("{}{}{}add a suitable node with {}",
+                                down != nullptr ? "bring node " + down->name + " back, or " : "",
+                                is_constrained ? "change the constraints, or " : "",
+                                has_reservations ? "lower the reservations, or " : "", kAddNode)};
+}
+
+Loss port_loss(const TakenPort& taken, const InstanceKey& instance) {
+  return {.node = "",
+          .reason = fmt::format("{} and {} must run on one node, and both publish port {}",
+                                taken.holder->service, instance.service, taken.port.host_port),
+          .remedy = "publish different ports"};
 }
 
 }  // namespace container

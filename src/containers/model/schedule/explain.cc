@@ -113,7 +113,7 @@ std::string explain_absent_volume(const State& state, const InstanceKey& instanc
 /// The remedy if the instances that must run together have data on several nodes; otherwise empty.
 std::string explain_scattered_volumes(const State& state, const InstanceKey& instance) {
   std::vector<VolumeKey> volumes;
-  for (const InstanceKey& member : beside(state.stacks.at(instance.stack).spec, instance)) {
+  for (const InstanceKey& member : beside(state, instance)) {
     for (const DataPin& pin : pins_against(state, member, core::NodeId{})) {
       if (!pin.volume.name.empty()) volumes.push_back(pin.volume);
     }

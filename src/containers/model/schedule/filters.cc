@@ -105,12 +105,6 @@ bool has_resources(const Need& need, const Seat& seat) {
          has_room(all.pids, seat.reserved.pids, need.reserved.pids);
 }
 
-bool is_same_port(const PublishedPort& left, const PublishedPort& right) {
-  const bool same_address =
-      left.host_ip.empty() || right.host_ip.empty() || left.host_ip == right.host_ip;
-  return left.host_port == right.host_port && left.protocol == right.protocol && same_address;
-}
-
 const TakenPort* find_taken_port(const Need& need, const Seat& seat) {
   for (const PublishedPort& port : need.ports) {
     for (const TakenPort& taken : seat.ports) {
@@ -218,6 +212,12 @@ void add(Need& need, const Board& board, const ServiceSpec& spec, const Slot& sl
       need.address_owners.push_back(owner);
     }
   }
+}
+
+bool is_same_port(const PublishedPort& left, const PublishedPort& right) {
+  const bool same_address =
+      left.host_ip.empty() || right.host_ip.empty() || left.host_ip == right.host_ip;
+  return left.host_port == right.host_port && left.protocol == right.protocol && same_address;
 }
 
 bool may_have_images(const Need& need, const Seat& seat) {

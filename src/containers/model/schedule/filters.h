@@ -50,4 +50,7 @@ std::span<const Filter> present_filters();
 
 bool fits(std::span<const Filter> filters, const Need& need, const Seat& seat);
 
+/// Whether one node cannot publish both.
+bool is_same_port(const PublishedPort& left, const PublishedPort& right);
+
 }  // namespace container

@@ -67,7 +67,7 @@ std::map<InstanceKey, core::NodeId> forecast_targets(const State& state,
                                                      const std::vector<InstanceKey>& keys) {
   State after = state;
   for (const InstanceKey& key : keys) {
-    for (const InstanceKey& member : beside(state.stacks.at(key.stack).spec, key)) {
+    for (const InstanceKey& member : beside(state, key)) {
       InstanceRow& row = after.instances.at(member);
       if (row.node != core::NodeId{} && !is_completed(row)) withdraw(after, member, row);
     }
@@ -80,7 +80,7 @@ std::map<InstanceKey, core::NodeId> forecast_targets(const State& state,
       return state.instances.at(member).is_outdated || !pins_against(state, member, to).empty() ||
              !find_hold(state, member).empty();
     };
-    const bool is_stuck = std::ranges::any_of(beside(state.stacks.at(key.stack).spec, key), stays);
+    const bool is_stuck = std::ranges::any_of(beside(state, key), stays);
     targets[key] = is_stuck ? core::NodeId{} : to;
   }
   return targets;

@@ -17,6 +17,7 @@
 #include "containers/model/schedule/unit.h"
 #include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
+#include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
@@ -62,7 +63,7 @@ std::string reason_to_stay(const State& state, const InstanceKey& key, const Ins
   const NodeRow& node = state.nodes.at(row.node);
   if (service.is_global) return "its service is global";
   if (is_run_to_completion(stack, key.service)) return "it is a job or a one-off run";
-  if (has_data_on(node, key, service)) return "it has data on its node";
+  if (has_data_on(node, key, instance_spec(state, key))) return "it has data on its node";
   if (key.slot == 1 && is_host_bound(stack.spec, service)) {
     return "it works only beside other services of its stack";
   }
@@ -160,11 +161,10 @@ class Rebalancer {
   /// Adds the unit to `groups_` if it can move, and otherwise its instances to `pinned_`.
   void add_group(const Unit& unit) {
     Group group{.members = unit.placed, .seat = unit.seat};
-    const StackSpec& stack = *service_of(unit.placed.front()).of;
     std::string obstacle;
     if (!unit.waiting.empty() || !unit.apart.empty()) obstacle = "its group is being placed";
-    for (const InstanceKey& key : beside(stack, *slot_of(unit.placed.front()).key)) {
-      const ServiceSpec& service = stack.services.at(key.service);
+    for (const InstanceKey& key : beside(state_, *slot_of(unit.placed.front()).key)) {
+      const ServiceSpec service = instance_spec(state_, key);
       group.instances.push_back(key);
       const auto row = state_.instances.find(key);
       if (row == state_.instances.end()) continue;

@@ -22,7 +22,7 @@ std::optional<core::NodeId> standby_of(const State& state, const InstanceKey& in
   if (is_tied(*spec) && !is_free) return std::nullopt;
   // Those that run beside it have the same one.
   const std::string first =
-      is_host_bound(stack, *spec) ? "" : group_of(stack, instance.service).services.begin()->first;
+      is_host_bound(stack, *spec) ? "" : find_group(state, instance)->services.begin()->first;
   const std::uint64_t service = core::crc32c(instance.stack + "." + first);
   const bool needs_network = is_on_cluster_network(stack, *spec);
   std::optional<core::NodeId> best;

@@ -42,15 +42,13 @@ bool is_misplaced(const Board& board, const Slot& slot) {
   const auto has_data_there = [&](const InstanceKey& member) {
     return std::ranges::count(data_pins(board.state(), member), slot.row->node, &DataPin::node) > 0;
   };
-  const StackSpec& stack = board.state().stacks.at(slot.key->stack).spec;
-  return (cannot_start && std::ranges::none_of(beside(stack, *slot.key), has_data_there)) ||
+  return (cannot_start && std::ranges::none_of(beside(board.state(), *slot.key), has_data_there)) ||
          !find_missing_drive(board.state(), *slot.key, node).empty();
 }
 
 Unit unit_of(const Board& board, Member member) {
   Unit unit;
-  const ServiceSlots& service = board.services()[member.service];
-  for (const InstanceKey& key : beside(*service.of, *board.slots()[member.slot].key)) {
+  for (const InstanceKey& key : beside(board.state(), *board.slots()[member.slot].key)) {
     if (key == *board.slots()[member.slot].key) {
       add(unit, board, member);
       continue;

@@ -250,7 +250,7 @@ bool drains_in_turn(const State& state, const InstanceKey& key, const InstanceRo
   }
   const StackRow& stack = state.stacks.at(key.stack);
   const ServiceSpec& spec = stack.spec.services.at(key.service);
-  return !spec.is_global && beside(stack.spec, key).size() == 1 &&
+  return !spec.is_global && beside(state, key).size() == 1 &&
          (spec.replicas > 1 || starts_first(state, key, row, spec, pace_of(stack, key.service)));
 }
 

@@ -131,16 +131,28 @@ Group group_of(const StackSpec& stack, const std::string& service) {
   return Ties(stack, service).group_of(service);
 }
 
-std::vector<InstanceKey> beside(const StackSpec& stack, const InstanceKey& instance) {
-  const auto service = stack.services.find(instance.service);
-  if (service == stack.services.end() || service->second.is_global) return {instance};
-  if (instance.slot != 1 && !stack.behavior().groups_by_path) return {instance};
-  const Group group = group_of(stack, instance.service);
-  if (!group.contains(instance)) return {instance};
+StackGroups groups_of(const StackSpec& stack) {
+  const Ties ties(stack, "");
+  StackGroups groups;
+  for (const auto& [name, service] : stack.services) {
+    if (groups.positions.contains(name)) continue;
+    const std::size_t position = groups.all.size();
+    // A service without replicas needs its group, for a one-off run, but is in no other's group.
+    const bool is_member = !service.is_global && service.replicas > 0;
+    groups.all.push_back(is_member ? ties.group_of(name) : group_of(stack, name));
+    groups.positions[name] = position;
+    if (!is_member) continue;
+    for (const auto& member : groups.all.back().services) groups.positions[member.first] = position;
+  }
+  return groups;
+}
+
+std::vector<InstanceKey> members_of(const Group& group, const std::string& name,
+                                    const StackSpec& stack) {
   std::vector<InstanceKey> all;
-  for (const auto& [name, is_whole] : group.services) {
-    const std::uint64_t last = is_whole ? std::max(stack.services.at(name).replicas, 1U) : 1;
-    for (std::uint64_t slot = 1; slot <= last; ++slot) all.push_back({instance.stack, name, slot});
+  for (const auto& [service, is_whole] : group.services) {
+    const std::uint64_t last = is_whole ? std::max(stack.services.at(service).replicas, 1U) : 1;
+    for (std::uint64_t slot = 1; slot <= last; ++slot) all.push_back({name, service, slot});
   }
   return all;
 }

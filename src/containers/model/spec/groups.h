@@ -18,6 +18,10 @@ namespace container {
 inline constexpr const char* kSharedWritersRisk =
     "Writers on different nodes corrupt SQLite databases, and share no sockets or inotify events";
 
+/// The limits of a group that writes to a drive: its instances, and those times its drive paths.
+inline constexpr std::size_t kMaxGroupMembers = 500;
+inline constexpr std::size_t kMaxGroupClaims = 10'000;
+
 struct Group {
   /// For each service, whether all its replicas belong to the group. Otherwise only the first does.
   std::map<std::string, bool> services;
@@ -26,6 +30,16 @@ struct Group {
   std::set<Storage> drive_paths = {};
 
   bool contains(const InstanceKey& instance) const;
+  bool operator==(const Group&) const = default;
+};
+
+/// The groups of all services of a stack.
+struct StackGroups {
+  std::vector<Group> all;
+  std::map<std::string, std::size_t> positions;  // In `all`, by service.
+
+  const Group& of(const std::string& service) const { return all.at(positions.at(service)); }
+  bool operator==(const StackGroups&) const = default;
 };
 
 /// The group of `service`, which is alone if it is global. Services are in one group if they share
@@ -33,8 +47,12 @@ struct Group {
 /// StackBehavior::groups_by_path, so are the users of a drive path or a host path that one writes.
 Group group_of(const StackSpec& stack, const std::string& service);
 
-/// The instances that must run on one node with `instance`, itself included, in order.
-std::vector<InstanceKey> beside(const StackSpec& stack, const InstanceKey& instance);
+/// group_of() for every service, at about the cost of one call.
+StackGroups groups_of(const StackSpec& stack);
+
+/// The instances of a group of the stack `name`, in order.
+std::vector<InstanceKey> members_of(const Group& group, const std::string& name,
+                                    const StackSpec& stack);
 
 /// Whether the service's instances cannot all run on one node.
 bool needs_several_nodes(const ServiceSpec& service);

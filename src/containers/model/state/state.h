@@ -18,6 +18,7 @@
 #include "containers/model/placement/claim.h"
 #include "containers/model/registry/registry_login.h"
 #include "containers/model/rollout/stack_version.h"
+#include "containers/model/spec/groups.h"
 #include "containers/model/spec/service_spec.h"
 #include "containers/model/state/backup_row.h"
 #include "containers/model/state/features.h"
@@ -233,11 +234,22 @@ struct State {
   std::map<core::Index, VolumeJob> volume_jobs;
   CephRow ceph;
   VolumeBackups volume_backups;
+  std::map<std::string, core::Shared<StackGroups>> groups;  // Derived from `stacks`.
   bool operator==(const State&) const = default;
 };
 
 /// None if the stack has no such service any more.
 const ServiceSpec* find_spec(const State& state, const InstanceKey& instance);
+
+/// Updates State::groups. Call it after each change of the stack's spec.
+void derive_groups(State& state, const std::string& stack);
+
+/// The group of the instance's service; null if the stack has no such service, or if the instance
+/// is a further replica that does not belong to the group.
+const Group* find_group(const State& state, const InstanceKey& instance);
+
+/// The instances that must run on one node with `instance`, itself included, in order.
+std::vector<InstanceKey> beside(const State& state, const InstanceKey& instance);
 
 /// The entries of `state.instances` that belong to the stack. `state` may be const.
 auto stack_instances(auto& state, const std::string& stack) {

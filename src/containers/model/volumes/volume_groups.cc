@@ -57,7 +57,7 @@ std::vector<RankedPin> pins_of_group(const State& before, const State& state,
                                      const InstanceKey& instance) {
   const StackRow& stack = state.stacks.at(instance.stack);
   std::vector<RankedPin> pins;
-  for (const InstanceKey& member : beside(stack.spec, instance)) {
+  for (const InstanceKey& member : beside(state, instance)) {
     const bool is_held = is_stopped(stack, member.service);
     if (is_held && &state == &before) continue;
     const auto row = before.instances.find(member);
@@ -155,7 +155,7 @@ std::vector<GroupPin> pins_against(const State& state, const VolumeTransfer& tra
   if (transfer.to_node.empty() || transfer.is_new) return against;
   for (const InstanceKey& user : current_users(state, transfer.volume)) {
     if (find_spec(state, user)->runs_once) continue;
-    for (const InstanceKey& member : beside(state.stacks.at(user.stack).spec, user)) {
+    for (const InstanceKey& member : beside(state, user)) {
       std::vector<DataPin> pins = data_pins(state, member);
       for (const VolumeTransfer& one : relocations_of(state, member)) {
         if (!one.to_node.empty()) pins.push_back({one.volume, member_named(state, one.to_node)});

@@ -214,6 +214,10 @@ bool is_retired_name(const std::string& name) {
   return name.find(kRetiredInfix) != std::string::npos;
 }
 
+VolumeKey former_key(const VolumeKey& retired) {
+  return {retired.name.substr(0, retired.name.rfind(kRetiredInfix)), retired.node};
+}
+
 bool is_being_retired(const VolumeTable& table, const VolumeKey& key, const Storage& storage) {
   const std::string prefix = key.name + kRetiredInfix;
   for (auto at = table.rows.lower_bound({prefix, ""});

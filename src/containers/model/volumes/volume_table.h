@@ -87,6 +87,9 @@ VolumeKey retired_key(const VolumeKey& key, core::ClusterIdentity cluster, core:
 /// Whether retired_key() has generated the name.
 bool is_retired_name(const std::string& name);
 
+/// The inverse of retired_key().
+VolumeKey former_key(const VolumeKey& retired);
+
 /// Whether an old copy of the volume still occupies `storage`.
 bool is_being_retired(const VolumeTable& table, const VolumeKey& key, const Storage& storage);
 

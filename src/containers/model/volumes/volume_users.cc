@@ -229,9 +229,7 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
   for (auto& [name, stack] : state.stacks) {
     StackSpec resolved = stack.spec;
     resolve_volumes(state.volumes, name, resolved);
-    for (auto at = state.instances.lower_bound({name, "", 0});
-         at != state.instances.end() && at->first.stack == name; ++at) {
-      auto& [key, row] = *at;
+    for (auto& [key, row] : stack_instances(state, name)) {
       if (row.node == core::NodeId{}) continue;
       const bool is_remounted =
           resolved.services.at(key.service).mounts != stack.spec.services.at(key.service).mounts;
@@ -241,6 +239,7 @@ void change_volumes(State& state, const VolumeChanges& changes, core::WallMs at_
       }
     }
     stack.spec = std::move(resolved);
+    derive_groups(state, name);
     if (stack.spec.has_failover_defaults()) refresh_claims(state, name);
   }
   note_backup_change(state, at_ms);

@@ -48,7 +48,7 @@ core::Result<void> check_move(const container::State& state, const container::In
                 fmt::format("cannot move an instance to node {}: {}", node.name, why_idle(node)));
   }
   const container::NetworkHealth health(state);
-  for (const container::InstanceKey& key : beside(stack, instance)) {
+  for (const container::InstanceKey& key : beside(state, instance)) {
     const container::ServiceSpec& service = stack.services.at(key.service);
     if (const std::string drive = find_missing_drive(state, key, node); !drive.empty()) {
       return fail(Errc::conflict,

@@ -228,6 +228,67 @@ TEST_F(GroupTest, SurvivalCountsQuorumCapacityPortsAndImages) {
   EXPECT_THAT(verdict(), AllOf(HasSubstr("node a or b"), HasSubstr("bring node c back")));
 }
 
+TEST_F(GroupTest, SurvivalFollowsAnInstanceToTheOnlyNodeWithItsImage) {
+  world_.deploy("shop", grouped({tests::service("web")}));
+  const Words image{tests::service("web").image};
+  std::map<core::NodeId, Words> lacked{{core::NodeId{1}, image}, {core::NodeId{2}, image}};
+  EXPECT_THAT(verdict(lacked), HasSubstr("loss of node c: it loses web, because no other"));
+  lacked[core::NodeId{3}] = image;
+  EXPECT_THAT(verdict(lacked), HasSubstr("incomplete even with all nodes: it cannot run web"));
+}
+
+TEST_F(GroupTest, SurvivalReportsMembersThatPublishTheSamePort) {
+  std::vector<ServiceSpec> services{tests::writer("api", "a"), tests::writer("web", "a")};
+  for (ServiceSpec& one : services) {
+    one.ports = {{.host_ip = "", .host_port = 80, .container_port = 80}};
+  }
+  world_.deploy("shop", grouped(services));
+  EXPECT_THAT(verdict(), HasSubstr("api and web must run on one node, and both publish port 80"));
+}
+
+TEST_F(GroupTest, SurvivalGivesOneReasonForAGroupAndNamesANodeThatIsDown) {
+  ServiceSpec api = tests::writer("api", "a");
+  api.constraints = {{.key = "node.name", .value = "c"}};
+  world_.deploy("shop", grouped({api, tests::writer("web", "a")}));
+  world_.set_reachable(3, false);
+  const Survival survival = judge_survival(settled_state(state(), "shop"), "shop");
+  EXPECT_THAT(survival.losses.front().services, ElementsAre("api", "web"));
+  EXPECT_THAT(survival.text,
+              AllOf(HasSubstr("incomplete while a node is down"), HasSubstr("bring node c back")));
+}
+
+TEST_F(GroupTest, TheRefusalOfARenameNamesTheServiceThatWouldStop) {
+  world_.deploy("shop", grouped({tests::service("old")}));
+  schedule();
+  report("shop.old.1", RunState::running);
+  const State before = state();
+  ServiceSpec renamed = tests::service("new");
+  renamed.constraints = {{.key = "node.name", .value = "none"}};
+  world_.deploy("shop", grouped({renamed}));
+  EXPECT_THAT(check_replacements(before, settled_state(state(), "shop"), "shop").error().context,
+              AllOf(HasSubstr("service shop.old would stop"), HasSubstr("new service new")));
+}
+
+TEST_F(GroupTest, AGroupOnADriveHasLimits) {
+  ServiceSpec readers = path_reader("nginx", "app");
+  readers.replicas = kMaxGroupMembers - 1;
+  ServiceSpec web = tests::writer("web", "app");
+  const auto refusal = [&] {
+    const auto checked = check(state(), "shop", grouped({readers, web}));
+    return checked ? "" : checked.error().context;
+  };
+  EXPECT_EQ(refusal(), "");
+  readers.replicas += 1;
+  EXPECT_THAT(refusal(), HasSubstr("has 501 instances"));
+  readers.replicas -= 1;
+  while (web.mounts.size() * kMaxGroupMembers <= kMaxGroupClaims) {
+    const std::string path = std::to_string(web.mounts.size());
+    web.mounts.push_back(tests::writer("", path).mounts.front());
+    web.mounts.back().target = "/" + path;
+  }
+  EXPECT_THAT(refusal(), HasSubstr("500 instances and writes to 21 volumes"));
+}
+
 TEST_F(GroupTest, SurvivalNamesALocalVolumeAndTheMoveThatFreesIt) {
   ServiceSpec db = tests::service("db");
   db.mounts.push_back({.source = "data", .path = "", .target = "/data", .content = ""});

@@ -90,6 +90,18 @@ TEST_F(HostPathTest, AnExistingPlacementWins) {
   EXPECT_THAT(scheduled(), ElementsAre("c", "c"));
 }
 
+TEST_F(HostPathTest, AConstraintMovesAReaderToAnotherNodeWithData) {
+  fill("a");
+  fill("b");
+  receiver_ = "a";
+  ServiceSpec dump = user_of("dump", "/srv/db", true);
+  deploy(new_stack({dump}));
+  start("shop.dump.1", 1);
+  dump.constraints = {{.key = "node.name", .value = "b"}};
+  deploy(new_stack({dump}));
+  EXPECT_THAT(possible_nodes("shop.dump.1"), ElementsAre("b"));
+}
+
 TEST_F(HostPathTest, ANewPathDoesNotStartEmptyBesideAnOlderOne) {
   ServiceSpec db = user_of("db", "/srv/db");
   deploy(new_stack({db}));

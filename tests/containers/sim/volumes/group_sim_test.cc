@@ -188,6 +188,46 @@ TEST_F(GroupSimTest, AStoppedContainerStaysStoppedThroughARebootAndStillFailsOve
   EXPECT_THAT(checker.running(), ElementsAre("shop.api.1"));
 }
 
+TEST_F(GroupSimTest, ARestartedNetworkOwnerGetsItsNeighborReplaced) {
+  Json project = marking_project({{"api", service("api", {})}, {"worker", service("worker", {})}});
+  project["services"]["worker"]["network_mode"] = "service:api";
+  deploy_up(project);
+  SimMachine& machine = cluster.host(node_of("shop.api.1")).machine();
+  const auto owner = instance("shop.api.1").at("container").get<std::string>();
+  const Json neighbor = instance("shop.worker.1").at("container");
+  machine.stop_as_user(owner);
+  cluster.world().run_for(seconds(10));
+  EXPECT_EQ(instance("shop.worker.1").at("container"), neighbor);
+  ASSERT_TRUE(machine.start_as_user(owner));
+  cluster.world().run_for(seconds(20));
+  EXPECT_EQ(settle(), "");
+  EXPECT_EQ(instance("shop.api.1").at("container"), owner);
+  EXPECT_NE(instance("shop.worker.1").at("container"), neighbor);
+}
+
+TEST_F(GroupSimTest, AnAnonymousVolumeOnTheDriveDoesNotPreventARebalance) {
+  deploy_up(marking_project({{"api", service("api", {"anonymous"})}}));
+  EXPECT_THAT(cluster.get("/v1/rebalance").value().at("pinned"), testing::IsEmpty());
+}
+
+TEST_F(GroupSimTest, AnUnfenceableServiceIsNotAdvisedToUseTheDrive) {
+  Json project = marking_project({{"db", service("db", {})}});
+  project["services"]["db"]["privileged"] = true;
+  deploy_up(project);
+  EXPECT_THAT(cluster.get("/v1/stacks/shop").value().dump(),
+              HasSubstr("It cannot write to a replicated drive, because it"));
+}
+
+TEST_F(GroupSimTest, AMovedImageVolumeIsNotReportedAsLeftBehindUnderItsName) {
+  Json project = marking_project({{"db", service("db", {})}});
+  project["x-clouduler"]["failover_defaults"] = false;
+  deploy_up(project);
+  const Json name = cluster.get("/v1/volumes").value().at("volumes").at(0).at("name");
+  ASSERT_TRUE(move_and_wait({{"volume", name}, {"to", "drive:shared"}}));
+  EXPECT_THAT(cluster.get("/v1/stacks/shop").value().dump(),
+              testing::Not(HasSubstr("volume rm " + name.get<std::string>() + " ")));
+}
+
 TEST_F(GroupSimTest, CrashesAreCountedAndReportedAlthoughTheContainerRecovers) {
   Json project = marking_project({{"api", service("api", {})}});
   project["x-clouduler"] = {{"compose_defaults", false}, {"failover_defaults", false}};

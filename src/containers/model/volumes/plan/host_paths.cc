@@ -121,8 +121,13 @@ class PathPlacement {
 
   void place() {
     core::NodeId placed{};
+    const bool writes =
+        std::ranges::any_of(paths_, [](const auto& path) { return path.second.is_written; });
     for (auto& [path, use] : paths_) {
-      const DeployedPath deployed = deployed_path(state_, stack_, path);
+      DeployedPath deployed = deployed_path(state_, stack_, path);
+      // Readers leave no data behind, so their constraints can choose another node.
+      const NodeRow* home = find_node(state_, deployed.home);
+      if (!writes && home != nullptr && !allowed_.contains(home->name)) deployed = {};
       if (deployed.home != core::NodeId{}) placed = deployed.home;
       const bool is_new = use.is_written || !deployed.has_reader;
       if (deployed.home == core::NodeId{} && is_new) survey(path, use);
@@ -199,7 +204,8 @@ class PathPlacement {
     const bool is_earlier = node == earlier && use.silent.contains(node);
     if (!candidates.contains(node) && !is_earlier) {
       node = candidates.empty() ? "" : *candidates.begin();
-      doubt(path, use, doubt_text(use, candidates), node.empty() ? "NODE" : node);
+      doubt(path, use, doubt_text(use) + (candidates.empty() ? other_paths_text(path) : ""),
+            node.empty() ? "NODE" : node);
       return is_written() ? core::NodeId{} : member_named(state_, node);
     }
     note_choice(path, use, node, is_certain);
@@ -227,23 +233,32 @@ class PathPlacement {
     }
     draft_.plan.warnings.push_back(fmt::format(
         "note: path {} {}; its services run on node {}, {}. To choose another node, give them the "
-        "constraint `node.name == NODE`",
-        path, doubt_text(use, use.holders), node,
-        node == earlier_node() ? "where they ran before" : "which received the deploy"));
+        "constraint `node.name == NODE`{}",
+        path, doubt_text(use), node,
+        node == earlier_node() ? "where they ran before" : "which received the deploy",
+        is_written() ? ", and remove the stack first if it is deployed" : ""));
   }
 
-  static std::string doubt_text(const Use& use, const NodeNames& candidates) {
+  static std::string doubt_text(const Use& use) {
     Words parts;
     if (!use.holders.empty()) {
       parts.push_back(fmt::format("has data on node{} {}", use.holders.size() == 1 ? "" : "s",
                                   fmt::join(use.holders, ", ")));
-      if (candidates.empty()) parts.emplace_back("its services use a path that only others have");
     }
     if (!use.silent.empty()) {
       parts.push_back(fmt::format("may have data on node {}, which did not respond",
                                   fmt::join(use.silent, ", ")));
     }
     return fmt::format("{}", fmt::join(parts, ", and "));
+  }
+
+  std::string other_paths_text(const std::string& except) const {
+    std::string text;
+    for (const auto& [path, use] : paths_) {
+      if (path == except || use.holders.empty()) continue;
+      text += fmt::format(", and its services also use {}, which {}", path, doubt_text(use));
+    }
+    return text;
   }
 
   bool is_written() const {
@@ -312,10 +327,15 @@ std::set<Storage> host_paths_to_survey(const State& state, const VolumeRequest& 
   if (!request.spec.has_failover_defaults()) return paths;
   for (const auto& [name, service] : request.spec.services) {
     for (const Mount& mount : service.mounts) {
-      if (may_hold_data(service, mount) &&
-          deployed_path(state, request.stack, mount.source).home == core::NodeId{}) {
-        paths.insert({"", mount.source});
-      }
+      if (!may_hold_data(service, mount)) continue;
+      const core::NodeId home = deployed_path(state, request.stack, mount.source).home;
+      const NodeRow* node = find_node(state, home);
+      const auto excludes_home = [&](const auto& other) {
+        return !satisfies(home, *node, other.second.constraints);
+      };
+      const bool may_leave = mount.read_only && node != nullptr &&
+                             std::ranges::any_of(request.spec.services, excludes_home);
+      if (home == core::NodeId{} || may_leave) paths.insert({"", mount.source});
     }
   }
   return paths;

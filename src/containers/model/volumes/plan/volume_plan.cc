@@ -188,6 +188,7 @@ core::Result<VolumePlan> plan_volumes(const State& state, const VolumeRequest& r
   for (const auto& [instance, node] : plan.homes) after.homes[instance] = node;
   StackRow& planned = after.stacks[request.stack];
   planned.spec = plan.spec;
+  derive_groups(after, request.stack);
   planned.follows_sources = planned.follows_sources || !state.stacks.contains(request.stack);
   planned.is_stopped = false;
   planned.stopped.assign(request.stopped.begin(), request.stopped.end());

@@ -229,7 +229,7 @@ std::optional<ApiJson> instance_json(const ApiMoment& moment, const InstanceKey&
   Reasons reasons(moment);
   ApiJson json = instance_row(moment, reasons, key, row->second);
   ApiJson others = ApiJson::array();
-  for (const InstanceKey& one : beside(moment.view->stacks.at(key.stack).spec, key)) {
+  for (const InstanceKey& one : beside(*moment.view, key)) {
     others.push_back(text_of(one));
   }
   json["moves_with"] = std::move(others);

@@ -9,6 +9,7 @@
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/spec/short_list.h"
+#include "containers/model/spec/way_out.h"
 #include "containers/model/volume_jobs/job_rules.h"
 #include "containers/model/volumes/binds/bind_seeds.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -34,6 +35,32 @@ bool can_move(const container::ServiceSpec& service) {
   return !service.is_global && !is_tied(service);
 }
 
+std::string unmounted_volume_warning(const container::State& state, const std::string& node,
+                                     const InstanceVolume& volume) {
+  const container::ServiceSpec& service = *find_spec(state, volume.instance);
+  const std::string text = fmt::format(
+      "warning: the image of service {0} stores data in {1}, and the compose file mounts nothing "
+      "there. After a failover or a move the service starts with an empty {1}. ",
+      service.name, volume.target);
+  if (const std::string way = way_out(service); !way.empty() && !service.may_share_writers) {
+    return text + fmt::format(
+                      "It cannot write to a replicated drive, because it {}; mount a named "
+                      "volume there to keep it on the node with its data",
+                      way);
+  }
+  const std::string drive = state.default_drive.empty() ? "NAME" : state.default_drive;
+  const bool can_keep = state.volumes.rows.contains({volume.name, node}) && service.replicas == 1;
+  return text +
+         fmt::format(
+             "To have its data follow it, mount a replicated drive: drive:{}/{}/{}:{}{}", drive,
+             volume.instance.stack, service.name, volume.target,
+             can_keep
+                 ? fmt::format(". That mount starts empty; to keep the present data instead, run "
+                               "`clouduler volume move {} --to drive:{}`",
+                               volume.name, drive)
+                 : "");
+}
+
 std::string nested_volume_warning(const container::State& state, const InstanceVolume& volume) {
   for (const auto& [inner, outer] : nested_volumes(state, volume.instance)) {
     if (inner.target != volume.target) continue;
@@ -56,7 +83,13 @@ std::map<NodeAndName, InstanceVolumeUse> all_instance_volumes(const container::S
     }
   }
   for (const auto& [key, row] : state.volumes.rows) {
-    if (!row.storage.drive.empty() || row.is_retired()) continue;
+    if (row.is_retired()) {
+      // Until its next report, the node still lists the copy under its former name.
+      const VolumeKey former = former_key(key);
+      if (!state.volumes.rows.contains(former)) uses.erase({former.node, former.name});
+      continue;
+    }
+    if (!row.storage.drive.empty()) continue;
     if (row.target.empty()) {
       // Nodes also report an anonymous volume that a compose file mounts by its name.
       uses.erase({key.node, row.storage.path});
@@ -238,17 +271,7 @@ ApiJson volume_warnings_json(const container::State& state, const std::string& s
     } else if (std::string nested = nested_volume_warning(state, volume); !nested.empty()) {
       warnings.insert(std::move(nested));
     } else if (can_move(*find_spec(state, volume.instance))) {
-      warnings.insert(fmt::format(
-          "warning: the image of service {0} stores data in {1}, and the compose file mounts "
-          "nothing there. After a failover or a move the service starts with an empty {1}. To "
-          "have its data follow it, mount a replicated drive: drive:NAME/{2}/{0}:{1}{3}",
-          volume.instance.service, volume.target, stack,
-          state.volumes.rows.contains({volume.name, place.first}) &&
-                  find_spec(state, volume.instance)->replicas == 1
-              ? fmt::format(". That mount starts empty; to keep the present data instead, run "
-                            "`clouduler volume move {} --to drive:NAME`",
-                            volume.name)
-              : ""));
+      warnings.insert(unmounted_volume_warning(state, place.first, volume));
     }
   }
   return ApiJson(warnings);

@@ -1,5 +1,5 @@
 # Supported keys that have no effect, or only a partial one, together with other keys.
-x-clouduler: {shared_writers: true}
+x-clouduler: {shared_writers: true, failover_default: false}
 services:
   small:
     image: busybox
