@@ -212,6 +212,7 @@ TEST_F(GroupTest, AFullNodeGetsNoWorkAndGivesUpOnlyWorkWithoutData) {
 
 TEST_F(GroupTest, SurvivalCountsQuorumCapacityPortsAndImages) {
   ServiceSpec web = tests::service("web");
+  web.image = "web";
   web.ports = {{.host_ip = "", .host_port = 80, .container_port = 80}};
   world_.deploy("shop", grouped({tests::writer("db", "a"), web}));
   schedule();
