@@ -18,6 +18,7 @@
 #include "containers/model/spec/groups.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/spec/short_list.h"
+#include "containers/model/state/run_status.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
