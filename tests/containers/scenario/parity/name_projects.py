@@ -59,8 +59,11 @@ def container_names(p):
     for name in ("db", "names-database", "storage", f"names-database.{p.name}_default", "db."):
         p.see_in("client", f"get {name}", "db")
     p.see("the container's ID as a name", lambda: p.sh("client", f"get {p.sh('plain', 'hostname')}"), "plain")
-    p.see("the address of a container's name",
-          lambda: [p.sh("client", "addresses names-database")] == p.find("=names-database").addresses, "True")
+    own = p.find("=names-database").addresses
+    p.see("the address of a host name", lambda: [p.sh("client", "addresses storage")] == own, "True")
+    p.see("the address of a container's name for itself", lambda: [p.sh("=names-database", "addresses names-database")] == own, "True")
+    p.see("a container's name and its service have one address",
+          lambda: p.sh("client", "addresses names-database") == p.sh("client", "addresses db"), "True")
     p.see_in("client", "get missing", "failed")
 
 

@@ -109,7 +109,8 @@ def hardened_service(p):
     p.see_in("web", "id; pwd; cat /proc/1/comm", "uid=1000 gid=1001 groups=1001,2000\n/seed\ndocker-init")
     p.see_in("web", "touch /tmp/a /run/a; ls /run; get localhost | wc -l", re.compile("Read-only file system"))
     for service in ("web", "plain"):
-        p.see_in(service, "grep -e CapBnd -e NoNewPrivs -e Umask -e Seccomp: /proc/self/status; ulimit -n", re.compile("CapBnd"))
+        p.see_in(service, "grep -e CapBnd -e NoNewPrivs -e Umask -e Seccomp: /proc/self/status", re.compile("CapBnd"))
+        p.see_in(service, "grep 'open files' /proc/1/limits", re.compile("Max open files"))
     p.see_in("plain", "ls -A / /dev; stat -c '%n %a %u' /etc/hosts /etc/hostname /etc/resolv.conf", re.compile("resolv.conf 644 0"))
 
 
@@ -127,7 +128,9 @@ def tuned_service(p):
             stdin_open: true
             logging: {driver: json-file, options: {max-size: 1m, max-file: "2"}}
         """)
-    p.see_in("search", "ulimit -Sn; ulimit -Hn; cat /proc/sys/net/core/somaxconn /proc/1/oom_score_adj", "2000\n4000\n511\n300")
+    # In `docker exec`, runc 1.1.5 often raises the soft limit to the hard one, so this reads the limits of the service's process.
+    p.see_in("search", "grep 'open files' /proc/1/limits | grep -o '[0-9][0-9]*'", "2000\n4000")
+    p.see_in("search", "cat /proc/sys/net/core/somaxconn /proc/1/oom_score_adj", "511\n300")
     p.see_in("search", "df -k /dev/shm | grep -o 131072 | uniq; readlink /proc/1/fd/0", "131072\n/dev/pts/0")
     p.see("the log driver", json.dumps(p.find("search").info["HostConfig"]["LogConfig"]), re.compile("max-size"))
 
