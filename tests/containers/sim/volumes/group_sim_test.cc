@@ -223,9 +223,15 @@ TEST_F(GroupSimTest, AMovedImageVolumeIsNotReportedAsLeftBehindUnderItsName) {
   project["x-clouduler"]["failover_defaults"] = false;
   deploy_up(project);
   const Json name = cluster.get("/v1/volumes").value().at("volumes").at(0).at("name");
-  ASSERT_TRUE(move_and_wait({{"volume", name}, {"to", "drive:shared"}}));
-  EXPECT_THAT(cluster.get("/v1/stacks/shop").value().dump(),
-              testing::Not(HasSubstr("volume rm " + name.get<std::string>() + " ")));
+  ASSERT_TRUE(cluster.post("/v1/volume-jobs",
+                           {{"kind", "move"}, {"volume", name}, {"to", "drive:shared"}}));
+  // The node can take 30 s to report that the old copy has another name.
+  for (int polls = 0; polls < 600; ++polls) {
+    cluster.world().run_for(std::chrono::milliseconds(100));
+    ASSERT_THAT(cluster.get("/v1/stacks/shop").value().dump(),
+                Not(HasSubstr("volume rm " + name.get<std::string>() + " ")));
+  }
+  EXPECT_THAT(locations(), testing::Contains(StartsWith("drive:")));
 }
 
 TEST_F(GroupSimTest, CrashesAreCountedAndReportedAlthoughTheContainerRecovers) {
