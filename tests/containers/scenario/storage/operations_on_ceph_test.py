@@ -148,7 +148,8 @@ def test_a_trial_can_be_deleted_and_the_last_copy_rebuilds_the_storage(system, t
         a.sh("systemctl stop clouduler-daemon; clouduler emergency --confirm a; systemctl start clouduler-daemon")
         a.sh(DROP_MONITORS)
         lab.wait("the monitor", lambda: a.ceph("fsid"))
-        osds = " ".join(host["disks"][0]["osd"] for host in a.json("storage status")["hosts"][1:])
+        status = lab.wait("the daemon", lambda: a.json("storage status"))  # `systemctl start` returns before the election.
+        osds = " ".join(host["disks"][0]["osd"] for host in status["hosts"][1:])
         a.sh(f"ceph osd down {osds}; ceph osd out {osds}")
         d, _ = lab.join("d"), lab.join("e")
         a.sh("clouduler storage add d=/dev/sdb e=/dev/sdb --yes", timeout=600)
