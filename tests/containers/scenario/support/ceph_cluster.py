@@ -165,15 +165,15 @@ keyring = {self._keyring}
         return json.loads(self.command(*words, "--format=json"))
 
     def move_mds(self, hosts):
-        """Fails the active metadata server until it is on one of the hosts."""
+        """Makes the metadata server of one of the hosts active. `ceph mds fail` can alternate between the other two forever."""
         def is_there():
             self.wait_healthy()
-            active = self.query("status")["fsmap"]["by_rank"][0]["name"]
-            if active in (host.name for host in hosts):
-                return True
-            self.command("mds", "fail", active)
-            return False
+            return self.query("status")["fsmap"]["by_rank"][0]["name"] in (host.name for host in hosts)
+        if is_there():
+            return
+        self.command("config", "set", f"mds.{hosts[0].name}", "mds_join_fs", FILESYSTEM)
         wait_for("the active metadata server to move", is_there, TIMEOUT_SEC)
+        self.command("config", "rm", f"mds.{hosts[0].name}", "mds_join_fs")
 
     def blocklist(self, at=None):
         """The remaining time of each entry by ADDRESS:PORT/NONCE, now or at an earlier time."""
