@@ -61,10 +61,8 @@ void read_stack_options(const Place& root) {
       } else {
         const std::string_view meant =
             nearest(option.key(), {"swarm", "compose_defaults", "failover_defaults"});
-        option.say_of_key(Severity::warning,
-                          meant.empty()
-                              ? "this key is ignored: move it under a service"
-                              : fmt::format("this key is ignored; did you mean `{}`?", meant));
+        const std::string hint = meant.empty() ? "" : fmt::format(", or did you mean `{}`?", meant);
+        option.say_of_key(Severity::warning, "this key is ignored: move it under a service" + hint);
       }
     }
   }
