@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "containers/model/network/node_health.h"
-#include "containers/model/state/full_disks.h"
+#include "containers/model/schedule/full_disks.h"
 #include "containers/model/state/timing_warnings.h"
 #include "containers/model/state/voters.h"
 

@@ -13,9 +13,9 @@
 #include "containers/model/network/floating_ip.h"
 #include "containers/model/network/node_health.h"
 #include "containers/model/quorum/timing.h"
+#include "containers/model/schedule/full_disks.h"
 #include "containers/model/schedule/schedule.h"
 #include "containers/model/state/features.h"
-#include "containers/model/state/full_disks.h"
 #include "containers/model/state/voters.h"
 
 namespace drivers {

@@ -18,7 +18,7 @@
 #include "containers/adapters/docker/docker_json.h"
 #include "containers/model/compose/compose.h"
 #include "containers/service/runtime/container_config.h"
-#include "containers/service/runtime/stack_networks.h"
+#include "containers/service/runtime/networks/stack_networks.h"
 #include "tests/base/support/scratch.h"
 #include "tests/base/support/source_dir.h"
 

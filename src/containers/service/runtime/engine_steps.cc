@@ -14,7 +14,7 @@
 #include "containers/model/state/files.h"
 #include "containers/model/volumes/drive_volumes.h"
 #include "containers/model/volumes/volume_placement.h"
-#include "containers/service/runtime/stack_networks.h"
+#include "containers/service/runtime/networks/stack_networks.h"
 
 namespace drivers {
 

@@ -17,7 +17,7 @@
 #include "containers/service/runtime/endings.h"
 #include "containers/service/runtime/images.h"
 #include "containers/service/runtime/mount_sources.h"
-#include "containers/service/runtime/network_removals.h"
+#include "containers/service/runtime/networks/network_removals.h"
 #include "containers/service/runtime/volume_registry.h"
 #include "containers/service/volumes/local_volumes.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/core/time.h"
 #include "containers/service/node_ports.h"
-#include "containers/service/runtime/network_removals.h"
+#include "containers/service/runtime/networks/network_removals.h"
 
 namespace drivers {
 

@@ -62,10 +62,14 @@ class ForgetfulHandler(Handler):
         return self.lied(204, [], b"") if self.lie == "undelete" else super().do_DELETE()
 
     def do_PUT(self):
-        if self.lie == "misfork" and "Stream-Fork-Offset" in self.headers:
-            del self.headers["Stream-Fork-Offset"]  # The tail, then.
-            self.server.lies += 1
-        super().do_PUT()
+        offset = self.headers["Stream-Fork-Offset"]
+        if self.lie != "misfork" or offset is None:
+            return super().do_PUT()
+        del self.headers["Stream-Fork-Offset"]  # The tail, then.
+        got, text = self.asked(self.rfile.read(int(self.headers.get("Content-Length", 0))))
+        # A fork that was requested at the tail is correct without the header.
+        self.server.lies += got.status == 201 and got.getheader("Stream-Next-Offset") != offset
+        return self.answer(got.status, got.getheaders(), text)
 
     def do_POST(self):
         if self.lie == "untrim" and "trim_before" in self.path:

@@ -101,8 +101,8 @@ ports::Task<core::Result<container::Words>> keep_deployed_owners(ApiCall& call) 
           call.options.secrets.open(container::place_of_file(row->first, entry.first), *deployed);
     }
     if (!deployed) continue;  // A deploy is the remedy for a lost upload.
-    const bool is_kept = co_await call.compute(
-        [&] { return replace_checkout(*sent, *deployed, source.is_tree, owner); });
+    const auto replace = [&] { return replace_checkout(*sent, *deployed, source.is_tree, owner); };
+    const bool is_kept = co_await call.compute(replace);
     if (is_kept) kept.insert(container::compose::source_text(source.path));
   }
   if (kept.empty()) co_return container::Words();

@@ -122,7 +122,8 @@ ports::Task<DeployPlan> plan_deploy(const ApiCall& call, DeployRequest requested
   plan.draft = co_await resolve_images(call.service, std::move(requested), std::move(skipped));
   plan.settled = co_await settle_volumes(call, plan.draft, is_preview);
   const container::StatePtr view = call.service.view();
-  co_await call.compute([&] { compare_with_scale(*view, call.options.secrets, plan.draft); });
+  const auto compare = [&] { compare_with_scale(*view, call.options.secrets, plan.draft); };
+  co_await call.compute(compare);
   co_return plan;
 }
 
@@ -183,8 +184,10 @@ ApiTask preview_deploy(const ApiCall& call, DeployRequest requested) {
   }
   DeployRequest& draft = plan.draft;
   const container::StatePtr view = call.service.view();
-  const char* change = co_await call.compute(
-      [&] { return definition_change(*view, draft.command, call.options.secrets); });
+  const auto compare = [&] {
+    return definition_change(*view, draft.command, call.options.secrets);
+  };
+  const char* change = co_await call.compute(compare);
   ApiJson response{{"name", draft.command.name},
                    {"change", change},
                    {"warnings", draft.warnings},

@@ -80,25 +80,29 @@ ports::Task<ApiJson> survival_json(const ApiCall& call, StatePtr settled, std::s
   container::StackSpec spec = settled->stacks.at(stack).spec;
   for (const std::string& name : unbuilt) spec.services.erase(name);
   const LackedImages lacked = co_await survey_images(call, settled, std::move(spec));
-  co_return json_of(co_await call.compute([&] { return judge_survival(*settled, stack, lacked); }));
+  const auto forecast = [&] { return judge_survival(*settled, stack, lacked); };
+  co_return json_of(co_await call.compute(forecast));
 }
 
 ApiTask deployed_survival_json(const ApiCall& call, std::string stack) {
   const StatePtr view = call.service.view();
   if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
-  StatePtr settled = co_await call.compute(
-      [&] { return std::make_shared<const container::State>(settled_state(*view, stack)); });
+  const auto settle = [&] {
+    return std::make_shared<const container::State>(settled_state(*view, stack));
+  };
+  StatePtr settled = co_await call.compute(settle);
   co_return co_await survival_json(call, std::move(settled), std::move(stack), container::Words());
 }
 
 ports::Task<core::Result<StatePtr>> settle_deploy(const ApiCall& call, StatePtr view,
                                                   const container::DeployStack& command,
                                                   bool is_forced) {
-  co_return co_await call.compute([&]() -> core::Result<StatePtr> {
+  const auto settle = [&]() -> core::Result<StatePtr> {
     TRY(container::State settled, settled_state(*view, command));
     if (!is_forced && !command.stops) TRY_VOID(check_replacements(*view, settled, command.name));
     return std::make_shared<const container::State>(std::move(settled));
-  });
+  };
+  co_return co_await call.compute(settle);
 }
 
 }  // namespace drivers

@@ -1,4 +1,4 @@
-#include "containers/model/state/full_disks.h"
+#include "containers/model/schedule/full_disks.h"
 
 #include <fmt/format.h>
 

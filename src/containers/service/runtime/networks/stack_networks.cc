@@ -1,4 +1,4 @@
-#include "containers/service/runtime/stack_networks.h"
+#include "containers/service/runtime/networks/stack_networks.h"
 
 #include <fmt/format.h>
 

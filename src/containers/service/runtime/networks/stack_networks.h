@@ -5,7 +5,7 @@
 
 #include "containers/model/state/state.h"
 #include "containers/service/node_ports.h"
-#include "containers/service/runtime/network_removals.h"
+#include "containers/service/runtime/networks/network_removals.h"
 
 namespace drivers {
 

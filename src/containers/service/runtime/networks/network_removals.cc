@@ -1,4 +1,4 @@
-#include "containers/service/runtime/network_removals.h"
+#include "containers/service/runtime/networks/network_removals.h"
 
 #include <algorithm>
 #include <chrono>
