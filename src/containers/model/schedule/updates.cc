@@ -200,13 +200,11 @@ bool yields_to_own_service(const State& state, const Run& run, const std::string
 /// Whether an instance of the run's stack can get an address only from a serving run such as this
 /// one. That instance may be the run's replacement, or a dependency of it.
 bool holds_needed_address(const State& state, const Run& run, const LeavingRow& row) {
-  const std::string& stack = run.instance.stack;
-  for (auto at = state.instances.lower_bound({stack, "", 0});
-       at != state.instances.end() && at->first.stack == stack; ++at) {
-    const bool waits = at->second.node == core::NodeId{} && !is_completed(at->second);
-    if (!waits || !find_hold(state, at->first).empty()) continue;
-    const std::string network = find_full_network(state, at->first);
-    const bool is_own = at->first.service == run.instance.service;
+  for (const auto& [key, instance] : stack_instances(state, run.instance.stack)) {
+    const bool waits = instance.node == core::NodeId{} && !is_completed(instance);
+    if (!waits || !find_hold(state, key).empty()) continue;
+    const std::string network = find_full_network(state, key);
+    const bool is_own = key.service == run.instance.service;
     if (is_own && !yields_to_own_service(state, run, network)) continue;
     const auto frees_one = [&](const auto& other) {
       return !other.second.is_serving && other.second.addresses.contains(network);

@@ -112,11 +112,9 @@ std::string find_seed_obstacle(const State& state, const VolumeKey& key) {
 
 std::vector<InstanceKey> bind_users(const State& state, const VolumeKey& key) {
   std::vector<InstanceKey> users;
-  const std::string& stack = state.volumes.rows.at(key).stack;
-  for (auto at = state.instances.lower_bound({stack, "", 0});
-       at != state.instances.end() && at->first.stack == stack; ++at) {
-    if (at->second.node == core::NodeId{} && !is_completed(at->second)) continue;
-    if (std::ranges::count(bind_copies_of(state, at->first), key) > 0) users.push_back(at->first);
+  for (const auto& [instance, row] : stack_instances(state, state.volumes.rows.at(key).stack)) {
+    if (row.node == core::NodeId{} && !is_completed(row)) continue;
+    if (std::ranges::count(bind_copies_of(state, instance), key) > 0) users.push_back(instance);
   }
   return users;
 }
