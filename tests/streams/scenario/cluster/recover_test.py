@@ -221,6 +221,7 @@ def test_a_current_database_is_left_alone_and_an_accidental_empty_cluster_is_rep
     refused = attempt(node, "--yes", "--heartbeat-interval-sec=2")
     assert refused.returncode == 2 and b"a node of that cluster is running" in refused.stderr
     node.kill9()
+    cluster.server.wait_for_sessions_to_end()  # A late commit would look like a running node.
     assert recover(node, "--heartbeat-interval-sec=0.1")["database"] == "other_cluster"
     assert text_of(node.start(), "s") == "onetwo"
 

@@ -79,6 +79,11 @@ class PostgresServer:
                                statement], check=True, capture_output=True, text=True)
         return done.stdout.strip()
 
+    def wait_for_sessions_to_end(self):
+        """PostgreSQL still commits a statement that a node sent before it was killed."""
+        sessions = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'clouduler'"
+        wait_for("the sessions of the stopped nodes to end", lambda: self.query(sessions) == "0")
+
 
 class Replica(PostgresServer):
     """A streaming replica of `primary`. It is running and connected when this returns."""
