@@ -59,7 +59,7 @@ std::string scale_obstacle(const StackSpec& stack, const std::string& name) {
   return shared_namespace_obstacle(stack, name);
 }
 
-Words scale_warnings(const StackSpec& stack, const ServiceSpec& service) {
+Words scale_warnings(const StackSpec& stack, const ServiceSpec& service, const Group& group) {
   Words warnings;
   if (service.replicas <= 1) return warnings;
   for (const PublishedPort& port : service.ports) {
@@ -72,7 +72,7 @@ Words scale_warnings(const StackSpec& stack, const ServiceSpec& service) {
         "warning: the service has local volumes; replicas on one node share a named volume, and "
         "replicas on other nodes do not see its data");
   }
-  const bool has_neighbors = group_of(stack, service.name).services.size() > 1;
+  const bool has_neighbors = group.services.size() > 1;
   if (has_neighbors && !service.networks.empty() && !is_on_cluster_network(stack, service)) {
     warnings.emplace_back(
         "warning: without the cluster network, replicas on other nodes cannot resolve the names "
@@ -159,7 +159,8 @@ core::Result<ScalePlan> plan_scale(const State& state, const std::string& stack,
     command.inputs->replicas[service] = replicas;
     if (replicas_in_file(row, service) == replicas) command.inputs->replicas.erase(service);
   }
-  Words warnings = scale_warnings(command.spec, command.spec.services.at(service));
+  Words warnings = scale_warnings(command.spec, command.spec.services.at(service),
+                                  state.groups.at(stack)->of(service));
   add_kept_copy_warnings(state, stack, *current, replicas, warnings);
   return ScalePlan{.command = std::move(command), .warnings = std::move(warnings)};
 }
