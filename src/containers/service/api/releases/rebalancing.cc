@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/ports/concurrency.h"
 #include "containers/model/schedule/rebalance.h"
 #include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
@@ -82,21 +81,21 @@ core::Result<RebalanceMove> read_planned_move(const container::State& state, con
 }
 
 /// The first of the request's `moves`, provided that none of them is stale.
-ports::Task<core::Result<RebalanceMove>> next_rebalance_move(container::StatePtr view,
-                                                             const ApiJson& asked) {
-  CO_TRY_VOID(check_names(asked, {"moves"}));
+core::Result<RebalanceMove> next_rebalance_move(const container::State& state,
+                                                const ApiJson& asked) {
+  TRY_VOID(check_names(asked, {"moves"}));
   const auto list = asked.find("moves");
   if (list == asked.end() || !list->is_array() || list->empty() ||
       list->size() > container::kMaxRebalanceMoves) {
-    co_return malformed_moves();
+    return malformed_moves();
   }
   std::vector<RebalanceMove> moves;
   for (const ApiJson& json : *list) {
-    CO_TRY(RebalanceMove move, read_planned_move(*view, json));
+    TRY(RebalanceMove move, read_planned_move(state, json));
     moves.push_back(std::move(move));
   }
-  CO_TRY_VOID(check_rebalance(*view, moves));
-  co_return moves.front();
+  TRY_VOID(check_rebalance(state, moves));
+  return moves.front();
 }
 
 }  // namespace
@@ -116,9 +115,9 @@ ApiJson rebalance_json(const container::State& state) {
 }
 
 ApiTask start_rebalance_move(ApiCall& call) {
-  auto checking = next_rebalance_move(call.service.view(), call.body);
-  CO_TRY(const RebalanceMove move,
-         co_await ports::run_on(call.options.worker, std::move(checking)));
+  const container::StatePtr seen = call.service.view();
+  const auto choose = [&] { return next_rebalance_move(*seen, call.body); };
+  CO_TRY(const RebalanceMove move, co_await call.compute(choose));
   const container::MoveInstance command{.instance = move.instance,
                                         .epoch = move.epoch,
                                         .to = move.to,
