@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "containers/service/api/api_routes.h"
 #include "containers/service/api/asked.h"
 
 namespace drivers {
@@ -20,8 +19,7 @@ ports::Task<ApiMoment> capture_moment(const ContainerService& service,
 }  // namespace
 
 core::Result<bool> ApiCall::parse_change() {
-  const core::HttpRequest& request = exchange.request();
-  TRY(body, body_object(request.body, api_body_limit(request)));
+  TRY(body, body_object(exchange.request().body, max_body_bytes));
   TRY(const bool is_dry, flag_in(body, "dry_run", false));
   body.erase("dry_run");
   return is_dry;

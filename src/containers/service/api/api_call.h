@@ -48,6 +48,7 @@ struct ApiCall {
   ports::Timers& timers;
   const ports::asio::any_io_executor& logic;
   const ContainerApiOptions& options;
+  std::uint64_t max_body_bytes;
   std::string name;   // The decoded value of the pattern's parameter.
   std::string query;  // Still percent-encoded.
   ApiJson body = {};  // Set by parse_change().

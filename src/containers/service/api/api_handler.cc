@@ -6,6 +6,7 @@
 #include "base/drivers/http/json_answer.h"
 #include "base/ports/concurrency.h"
 #include "containers/service/access_tokens.h"
+#include "containers/service/api/api_routes.h"
 
 namespace drivers {
 namespace {
@@ -52,6 +53,7 @@ ApiCall ContainerApi::call_of(const RouteCall& route) const {
           .timers = timers_,
           .logic = logic_,
           .options = options_,
+          .max_body_bytes = route_body_limit(route.match.route),
           .name = core::percent_decode(route.match.parameters[0]).value_or(""),
           .query = std::string(route.target.query)};
 }

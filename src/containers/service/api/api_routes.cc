@@ -630,11 +630,14 @@ std::vector<permit::Need> api_needs(const core::HttpRequest& request) {
   return container_routes().needs(request);
 }
 
-std::uint64_t api_body_limit(const core::HttpRequest& request) {
-  const http::RouteSpec* route =
-      container_routes().match(request.method, http::split_target(request.target).path).route;
+std::uint64_t route_body_limit(const http::RouteSpec* route) {
   const bool is_stated = route != nullptr && route->max_body_bytes != http::kListenerLimit;
   return std::max(kMaxApiBodyBytes, is_stated ? route->max_body_bytes : 0);
+}
+
+std::uint64_t api_body_limit(const core::HttpRequest& request) {
+  return route_body_limit(
+      container_routes().match(request.method, http::split_target(request.target).path).route);
 }
 
 }  // namespace drivers
