@@ -20,6 +20,14 @@ await browse(url, async page => {
   await page.getByRole("button", { name: "Save" }).click()
   await page.getByText("Saved and applied").waitFor()
 
+  const composeLane = page.getByText("Stacks with the compose defaults", { exact: true })
+  await page.request.put(`${url}/v1/settings/failover`, { data: { stop_grace: "default" }, failOnStatusCode: true })
+  await composeLane.waitFor()
+  await page.getByLabel("stop_grace").fill("1s") // An explicit value applies to all stacks.
+  await composeLane.waitFor({ state: "detached" })
+  await page.getByRole("button", { name: "Save" }).click()
+  await page.getByText("Saved and applied").waitFor()
+
   await open(page, "Stacks")
   await page.getByRole("link", { name: "Deploy a stack" }).click()
   await page.getByLabel("Name", { exact: true }).fill("shop")

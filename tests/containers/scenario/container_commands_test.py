@@ -50,6 +50,9 @@ def check_tokens(commands, node):
 
 def check_settings(commands, node):
     commands.text("settings", "set", "failover.node_timeout=50s", "failover.fence_timeout=40s")
+    for value, compose_grace in (("30s", "30s"), ("default", "10s")):
+        changed = commands.json("settings", "set", f"failover.stop_grace={value}")
+        assert (changed["stop_grace"], changed["compose_stop_grace"]) == ("30s", compose_grace)
     changed = commands.json("settings", "set", "failover.stop_grace=2s")
     assert [changed[name] for name in ("node_timeout", "fence_timeout", "stop_grace")] == ["50s", "40s", "2s"]
     assert "fence_timeout" in commands.refusal(SENSELESS, "settings", "set", "failover.stop_grace=3s", "failover.fence_timeout=55s")

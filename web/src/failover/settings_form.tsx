@@ -11,7 +11,7 @@ const MEANINGS: Record<FieldName, string> = {
   probe_interval: "How often the leader probes each node",
   fence_timeout: "Time without quorum before a node stops its containers",
   node_timeout: "Time without a probe response before a node's instances move",
-  stop_grace: "Default time for a container to stop before it is killed. Until you set it, stacks with the compose defaults have 10s",
+  stop_grace: "Default time for a container to stop before it is killed. Until you set it, stacks with the compose defaults have a shorter one",
   drive_timeout: "How long containers keep running while a drive stalls on all nodes",
 }
 
@@ -26,7 +26,11 @@ function DurationField({ name, value, broken, onInput }: {
   </div>
 }
 
-const COMPOSE_GRACE = { service: "Stacks with the compose defaults", stop_grace: "10s" }
+/** The graces that differ from `stop_grace`. An edited `stop_grace` also applies to stacks with the compose defaults. */
+function otherGraces({ graces, stop_grace, compose_stop_grace = stop_grace }: Settings, edited: Partial<Draft>): Settings["graces"] {
+  if (compose_stop_grace === stop_grace || edited.stop_grace !== undefined) return graces
+  return [...graces, { service: "Stacks with the compose defaults", stop_grace: compose_stop_grace }]
+}
 
 function draftOf({ probe_interval, fence_timeout, node_timeout, stop_grace, drive_timeout, handover }: Settings): Draft {
   return { probe_interval, fence_timeout, node_timeout, stop_grace, handover, ...drive_timeout !== undefined && { drive_timeout } }
@@ -41,8 +45,6 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
   const running = draftOf(settings)
   const draft = { ...running, ...edited }
   const broken = brokenRules(draft)
-  const hasDefaults = settings.is_stop_grace_set === false && edited.stop_grace === undefined
-  const graces = hasDefaults ? [...settings.graces, COMPOSE_GRACE] : settings.graces
   const isBroken = Object.keys(broken).length > 0
   const isChanged = Object.entries(draft).some(([name, value]) => running[name as keyof Draft] !== value)
 
@@ -79,6 +81,6 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
       </div>
       {doing.error && <Notice tone="bad">{doing.error}</Notice>}
     </form>
-    <TimingChart draft={draft} graces={graces} />
+    <TimingChart draft={draft} graces={otherGraces(settings, edited)} />
   </>
 }

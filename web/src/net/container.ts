@@ -113,7 +113,7 @@ export interface Settings {
   fence_timeout: string
   probe_interval: string
   stop_grace: string
-  is_stop_grace_set?: boolean // False: stacks with the compose defaults have their own default.
+  compose_stop_grace?: string // The default of stacks with the compose defaults. Earlier releases do not send it.
   drive_timeout?: string // Earlier releases do not have this setting.
   handover: "safe" | "prompt"
   version: number

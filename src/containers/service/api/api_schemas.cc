@@ -140,7 +140,7 @@ constexpr http::NamedSchema kContainerSchemas[] = {
   {"RegistryLogin", "{registry:str, username:str, changed_at:str|null}"},
   {"Settings", "{node_timeout:str, fence_timeout:str, probe_interval:str, stop_grace:str, "
     "handover:'safe'|'prompt', drive_timeout:str, version:uint, graces:[{service:str, "
-    "stop_grace:str}], is_stop_grace_set:bool, warnings:[str], unfenced_drives:[str], "
+    "stop_grace:str}], compose_stop_grace:str, warnings:[str], unfenced_drives:[str], "
     "volumes?:{default_drive:str}, network?:NetworkSettings, volume_backups?:VolumeBackupSettings}"},
   {"NetworkSettings", "{enabled:bool, port_mode:PortMode, range:str, subnet_prefix:uint, "
     "tunnel_port:uint, mtu:uint|'auto', floating_ip:str, warnings:[str], notes?:[str]}"},

@@ -12,6 +12,7 @@
 #include "containers/model/apply/generation.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/schedule/full_disks.h"
+#include "containers/model/spec/stack_behavior.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/format.h"
 #include "containers/model/state/timing_warnings.h"
@@ -270,7 +271,9 @@ ApiJson failover_settings_json(const State& state) {
   for (auto& [name, value] : named_values(state.settings)) json[name] = std::move(value);
   json["version"] = core::raw(state.settings_version);
   json["graces"] = std::move(graces);
-  json["is_stop_grace_set"] = has_explicit_grace(state.settings);
+  json["compose_stop_grace"] =
+      core::duration_text(has_explicit_grace(state.settings) ? state.settings.stop_grace_ms
+                                                             : container::kComposeStopGraceMs);
   json["warnings"] = container::timing_warnings(state.settings, state.stacks);
   json["unfenced_drives"] = ApiJson::array();
   for (const auto& [drive, id] : state.drive_ids) {
