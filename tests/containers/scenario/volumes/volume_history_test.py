@@ -129,12 +129,13 @@ class History:
                     self.checker.events.append((role_of(service), slot))
             self.checker.check(running)
         except BaseException:
+            for node in self.nodes:  # First, because the requests below fail if the daemon has crashed.
+                status = node.daemon and node.daemon.poll()
+                print(f"---- the log of {node.name}, exit status {status}", *node.output().splitlines()[-40:], sep="\n")
             for words in (("instance", "ls"), ("volume", "ls"), ("volume", "jobs"), ("events",)):
                 self.cli(*words)
             for job in self.read("/v1/volume-jobs")["jobs"]:
                 print(self.read(f"/v1/volume-jobs/{job['id']}"))
-            for node in self.nodes:
-                print(f"---- the log of {node.name}", *node.output().splitlines()[-40:], sep="\n")
             raise
 
     # ---- steps -----------------------------------------------------------------------------------
