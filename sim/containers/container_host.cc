@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
+#include "sim/containers/modules/status_reader.h"
 
 namespace sim {
 namespace {
@@ -96,6 +97,7 @@ void ContainerHost::start_daemon() {
       std::make_unique<drivers::VolumeJobsModule>(daemon_->module_context(), volumes_, copies_);
   if (shared_.marks != nullptr) shared_.world.spawn(id(), files_.run());
   shared_.world.spawn(id(), run_start());
+  if (reads_status) shared_.world.spawn(id(), read_status_of_each_view(*daemon_, timers_));
 }
 
 ports::Task<void> ContainerHost::run_start() {

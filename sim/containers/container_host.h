@@ -115,6 +115,7 @@ class ContainerHost {
   };
   std::vector<Pause> pauses() const;
 
+  bool reads_status = false;  // Each daemon runs read_status_of_each_view().
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
   /// The node cannot go on, or its log: the daemon ends, and is started again as its unit would.
   std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};

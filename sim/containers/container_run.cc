@@ -109,6 +109,7 @@ void ContainerRun::make_host(std::size_t index) {
     if (unwanted_.contains(id) && !newest_view()->nodes.contains(id)) return;
     broken_ = fmt::format("node {} cannot go on: {}", core::raw(id), error.context);
   };
+  host->reads_status = index == 0;
   tune_log(*host);
   hosts_.push_back(std::move(host));
 }

@@ -137,6 +137,7 @@ void ApiCluster::add_machine(std::uint32_t node) {
   made.files().mounted = {{"shared", {.path = "/replicated", .is_replicated = true, .id = "s"}},
                           {"other", {.path = "/other", .is_replicated = true, .id = "o"}},
                           {"ssd", {.path = "/ssd", .is_replicated = false, .id = ""}}};
+  made.reads_status = node == 1;
   made.log_line = [this, node](const std::string& line) {
     note(fmt::format("  n{}: {}", node, line));
   };

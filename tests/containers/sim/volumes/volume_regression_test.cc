@@ -1,8 +1,10 @@
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <iostream>
 
 #include "containers/model/state/features.h"
+#include "containers/service/api/json/volumes_json.h"
 #include "tests/containers/sim/volumes/stack_operator.h"
 
 // Short forms of the random histories that found faults.
@@ -79,6 +81,23 @@ TEST_F(VolumeScriptTest, AMovedVolumeFromBeforeVolumeRowsIsFoundWithoutItsDefaul
   ASSERT_TRUE(cluster.change(core::HttpMethod::remove, "/v1/stacks/shop"));
   ASSERT_EQ(post("/v1/settings/volumes", {{"default_drive", ""}}), "");
   deploy_up(project);
+}
+
+// Seed 72. The first node still reports the volume with the earlier service, which has no spec.
+TEST_F(VolumeScriptTest, AVolumeThatMovesBackAfterARenameIsListedWithTheNewService) {
+  deploy_up(project_with({"db"}));
+  const auto home = cluster.get("/v1/instances/shop.db.1").value().at("node").get<std::string>();
+  move("/db/anonymous", home == "n1" ? "n2" : "n1");
+  deploy_up(project_with({"db-a"}));
+  const Json job{{"kind", "move"}, {"volume", volume_at("/db/anonymous")}, {"to", home}};
+  ASSERT_TRUE(cluster.post("/v1/volume-jobs", job));
+  const auto is_misreported = [this] {
+    const auto view = cluster.host(1).daemon()->view();
+    return std::ranges::any_of(drivers::volumes_json(*view, "shop"), [](const Json& volume) {
+      return volume.at("state") == "in-use" && volume.at("instance") != "shop.db-a.1";
+    });
+  };
+  EXPECT_FALSE(cluster.world().run_until(is_misreported, std::chrono::seconds(30)));
 }
 
 TEST_F(VolumeScriptTest, ARollbackAsksAboutAServiceThatWasRenamedAndThenRemoved) {

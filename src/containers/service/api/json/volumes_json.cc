@@ -74,7 +74,8 @@ std::string nested_volume_warning(const container::State& state, const InstanceV
   return "";
 }
 
-/// The nodes report these volumes. Where one has a row, the row decides whether it is in use.
+/// The nodes report these volumes. Where one has a row, the row decides whether it is in use, and
+/// by which instance. The service of a volume in use exists.
 std::map<NodeAndName, InstanceVolumeUse> all_instance_volumes(const container::State& state) {
   std::map<NodeAndName, InstanceVolumeUse> uses;
   for (const auto& [id, node] : state.nodes) {
@@ -97,10 +98,14 @@ std::map<NodeAndName, InstanceVolumeUse> all_instance_volumes(const container::S
     }
     const std::vector<container::InstanceKey> users = current_users(state, key);
     const auto reported = uses.find({key.node, key.name});
-    if (reported != uses.end()) reported->second.is_in_use = !users.empty();
-    if (users.empty() || row.phase != container::VolumePhase::present) continue;
-    uses[{key.node, key.name}] = {
-        {.name = key.name, .instance = users.front(), .target = row.target}, true};
+    const bool is_reported = reported != uses.end();
+    if (users.empty()) {
+      if (is_reported) reported->second.is_in_use = false;
+    } else if (is_reported || row.phase == container::VolumePhase::present) {
+      // A report names the instance that created the volume, whose service may have been renamed.
+      uses[{key.node, key.name}] = {
+          {.name = key.name, .instance = users.front(), .target = row.target}, true};
+    }
   }
   return uses;
 }
