@@ -41,10 +41,7 @@ void format_status(const drivers::ApiMoment& moment) {
 ports::Task<void> read_status_of_each_view(drivers::ContainerService& node,
                                            const ports::Timers& timers) {
   for (;;) {
-    const drivers::ApiMoment moment{.view = node.view(),
-                                    .status = node.status(),
-                                    .now = timers.now(),
-                                    .wall_ms = timers.wall_now()};
+    const drivers::ApiMoment moment = drivers::moment_of(node, timers);
     format_status(moment);
     co_await node.changed(moment.view->applied);
   }

@@ -9,11 +9,7 @@ namespace {
 
 ports::Task<ApiMoment> capture_moment(const ContainerService& service,
                                       const ports::Timers& timers) {
-  ApiMoment moment{.view = service.view(),
-                   .status = service.status(),
-                   .now = timers.now(),
-                   .wall_ms = timers.wall_now()};
-  co_return moment;
+  co_return moment_of(service, timers);
 }
 
 }  // namespace

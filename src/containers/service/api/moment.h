@@ -1,6 +1,7 @@
 #pragma once
 
 #include "base/core/time.h"
+#include "base/ports/timers.h"
 #include "containers/model/state/state.h"
 #include "containers/service/service.h"
 
@@ -13,5 +14,13 @@ struct ApiMoment {
   core::Time now{};          // On the clock that `status` speaks of.
   core::WallMs wall_ms = 0;  // The same moment for people.
 };
+
+/// Only for the logic thread.
+inline ApiMoment moment_of(const ContainerService& service, const ports::Timers& timers) {
+  return {.view = service.view(),
+          .status = service.status(),
+          .now = timers.now(),
+          .wall_ms = timers.wall_now()};
+}
 
 }  // namespace drivers
