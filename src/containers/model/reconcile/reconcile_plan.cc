@@ -443,9 +443,8 @@ core::Time grace_of(const State& state, const Run& run) {
   const ServiceSpec* spec = find_spec(state, run.instance);
   if (spec != nullptr && spec->stop_grace_ms) return milliseconds(*spec->stop_grace_ms);
   const auto row = state.instances.find(run.instance);
-  const bool has_default = row != state.instances.end() && row->second.stop_grace_ms != 0 &&
-                           !has_explicit_grace(state.settings);
-  return milliseconds(has_default ? row->second.stop_grace_ms : state.settings.stop_grace_ms);
+  const std::uint64_t stack_ms = row == state.instances.end() ? 0 : row->second.stop_grace_ms;
+  return milliseconds(default_grace_ms(state.settings, stack_ms));
 }
 
 core::Time stop_time_of(const State& state, const Found& found) {

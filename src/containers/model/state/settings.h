@@ -43,6 +43,11 @@ inline bool has_explicit_grace(const FailoverSettings& settings) {
   return settings.is_stop_grace_set || settings.stop_grace_ms != FailoverSettings().stop_grace_ms;
 }
 
+/// The grace period of a service that sets none. `stack_ms` is its stack's default, or 0.
+inline std::uint64_t default_grace_ms(const FailoverSettings& settings, std::uint64_t stack_ms) {
+  return stack_ms == 0 || has_explicit_grace(settings) ? settings.stop_grace_ms : stack_ms;
+}
+
 /// Twice the longest stall of a Ceph with default settings that loses a host.
 inline constexpr std::uint64_t kDefaultDriveTimeoutMs = 300'000;
 

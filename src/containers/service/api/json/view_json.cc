@@ -272,8 +272,7 @@ ApiJson failover_settings_json(const State& state) {
   json["version"] = core::raw(state.settings_version);
   json["graces"] = std::move(graces);
   json["compose_stop_grace"] =
-      core::duration_text(has_explicit_grace(state.settings) ? state.settings.stop_grace_ms
-                                                             : container::kComposeStopGraceMs);
+      core::duration_text(default_grace_ms(state.settings, container::kComposeStopGraceMs));
   json["warnings"] = container::timing_warnings(state.settings, state.stacks);
   json["unfenced_drives"] = ApiJson::array();
   for (const auto& [drive, id] : state.drive_ids) {
