@@ -98,6 +98,7 @@ TEST_F(VolumeScriptTest, AVolumeThatMovesBackAfterARenameIsListedWithTheNewServi
     });
   };
   EXPECT_FALSE(cluster.world().run_until(is_misreported, std::chrono::seconds(30)));
+  EXPECT_EQ(cluster.get("/v1/instances/shop.db-a.1").value().at("node"), home);
 }
 
 TEST_F(VolumeScriptTest, ARollbackAsksAboutAServiceThatWasRenamedAndThenRemoved) {
