@@ -31,10 +31,6 @@ using cmdlog::Verdict;
 
 using Instances = std::map<InstanceKey, InstanceRow>;
 
-Instances::iterator first_of(State& state, const std::string& stack) {
-  return state.instances.lower_bound({stack, "", 0});
-}
-
 /// Whether the containers of a service stay as they are when its stack changes.
 bool stays(const StackRow& before, const DeployStack& command, const std::string& service) {
   const auto found = before.spec.services.find(service);
@@ -186,9 +182,7 @@ void supersede(State& state, const DeployStack& command, StackRow& after) {
   if (state.cluster.supports(feature::kOperations)) {
     record_rollout(state, command, same, after);
   }
-  for (auto at = first_of(state, command.name); at != state.instances.end(); ++at) {
-    auto& [key, instance] = *at;
-    if (key.stack != command.name) break;
+  for (auto& [key, instance] : stack_instances(state, command.name)) {
     const bool is_same = same.contains(key.service);
     if (is_same && is_completed(instance)) instance.completed = after.version;
     instance.version = after.version;
@@ -344,8 +338,7 @@ Outcome apply_one(State& state, const DeployStack& command) {
 Outcome apply_one(State& state, const RemoveStack& command) {
   if (!state.stacks.contains(command.name)) return {.verdict = Verdict::not_found};
 
-  for (auto at = first_of(state, command.name);
-       at != state.instances.end() && at->first.stack == command.name;) {
+  for (auto [at, end] = stack_instances(state, command.name); at != end;) {
     withdraw(state, at->first, at->second, Exit::at_once);
     at = state.instances.erase(at);
   }

@@ -231,8 +231,7 @@ void forget(State& state, std::map<Run, LeavingRow>::iterator leaving) {
 
 void settle_slots(State& state, const std::string& name) {
   const StackRow& stack = state.stacks.at(name);
-  for (auto at = state.instances.lower_bound({name, "", 0});
-       at != state.instances.end() && at->first.stack == name;) {
+  for (auto [at, end] = stack_instances(state, name); at != end;) {
     if (is_wanted(state, stack.spec, at->first)) {
       ++at;
     } else {

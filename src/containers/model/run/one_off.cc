@@ -270,9 +270,9 @@ std::vector<std::string> expired_one_offs(const State& state, core::WallMs now_m
   std::vector<std::string> expired;
   for (const auto& [name, stack] : state.stacks) {
     if (stack.cause.kind != DeployCause::Kind::run) continue;
-    const auto instance = state.instances.lower_bound({name, "", 0});
-    if (instance == state.instances.end() || instance->first.stack != name) continue;
-    const InstanceRow& row = instance->second;
+    const auto instances = stack_instances(state, name);
+    if (instances.empty()) continue;
+    const InstanceRow& row = instances.front().second;
     if (!has_finished(row)) continue;
     const core::WallMs ended_ms = std::max(row.seen.at_ms, stack.deployed_ms);
     const bool is_old = now_ms >= ended_ms + static_cast<core::WallMs>(kOneOffRetention.count());

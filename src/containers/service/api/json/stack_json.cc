@@ -146,17 +146,9 @@ ApiJson leaving_row(const ApiMoment& moment, const container::Run& run,
   return json;
 }
 
-/// The stack's instances, in order.
-auto instances_of(const container::State& state, const std::string& stack) {
-  const auto first = state.instances.lower_bound(InstanceKey{stack, "", 0});
-  auto last = first;
-  while (last != state.instances.end() && last->first.stack == stack) ++last;
-  return std::pair(first, last);
-}
-
 ApiJson stack_row(const container::State& state, const std::string& name,
                   const container::StackRow& row) {
-  const auto [first, last] = instances_of(state, name);
+  const auto [first, last] = stack_instances(state, name);
   const auto uses_cluster_network = [&row](const auto& service) {
     return is_on_cluster_network(row.spec, service.second);
   };
