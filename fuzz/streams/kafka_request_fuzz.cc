@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   CHECK(body.size() <= frame.size());
 
   constexpr std::size_t kMaxBytes = 1 << 20;
-  drivers::FetchRoom fetched(kMaxBytes);
+  ports::MemoryHold fetched;
   const std::vector<permit::Grant> grants{{permit::Right::read, "a"}};
   std::atomic<std::uint64_t> refusals{0};
   const drivers::KafkaSender sender{grants, refusals};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -21,8 +22,12 @@ class FakeJwtKeys final : public ports::JwtKeys {
   core::Result<void> verify(std::string_view jwt, std::string_view key_id) override {
     ++verifications;
     if (version_ == 0) return core::fail(core::Errc::unavailable, "no keys");
-    if (!ids_.contains(std::string(key_id)))
-      return core::fail(core::Errc::not_found, "unknown key");
+    if (!ids_.contains(std::string(key_id))) {
+      const bool is_pending =
+          first_seen_.try_emplace(std::string(jwt), version_).first->second == version_;
+      return core::fail(is_pending ? core::Errc::unavailable : core::Errc::not_found,
+                        "unknown key");
+    }
     if (jwt.substr(jwt.rfind('.') + 1) == key_id) return {};
     return core::fail(core::Errc::invalid, "wrong signature");
   }
@@ -33,6 +38,7 @@ class FakeJwtKeys final : public ports::JwtKeys {
 
  private:
   std::set<std::string> ids_;
+  std::map<std::string, std::uint64_t> first_seen_;  // The version, for JWTs with an unknown key.
   std::uint64_t version_ = 0;
 };
 

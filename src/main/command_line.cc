@@ -12,6 +12,7 @@
 #include "base/cli/version.h"
 #include "base/cluster/command.h"
 #include "containers/model/state/format.h"
+#include "main/dry_run_guard.h"
 #include "main/help.h"
 
 namespace app {
@@ -243,6 +244,9 @@ int run_command_line(const std::vector<std::string>& words) {
   const Invocation invocation{parsed.arguments,
                               Flags(parsed.command->flags, parsed.given, process_variable),
                               parsed.command->path};
+  if (const auto checked = check_dry_run_variable(*parsed.command, process_variable); !checked) {
+    return complain(invocation.command, checked.error());
+  }
   return parsed.command->run(invocation);
 }
 

@@ -19,6 +19,8 @@ INTRODUCTION = """\
 - Options have environment variables: `--meta-url` is `CLOUDULER_META_URL`. The tables note the exceptions. An option
   overrides its variable, and an empty variable counts as unset. The variable of a switch takes `true` or `false`.
   `--SWITCH=false` turns a switch off.
+- With `CLOUDULER_DRY_RUN=true`, a command that would change something shows its preview, or exits with status 2 if it has
+  none. `serve` and `daemon` ignore the variable.
 - Durations accept the units `ms`, `s`, `m`, `h`, `d` and `w`, as in `1.5s` or `1h30m`. A number alone means seconds, or
   milliseconds for `--wal-flush-ms`. `--older-than` and `node token --ttl` require a unit. For `--since`, a bare number is a Unix time.
 - Sizes accept units (`64k`, `10MiB`).

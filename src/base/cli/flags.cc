@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdio>
 #include <cstdlib>
 #include <string_view>
 
@@ -33,8 +34,13 @@ std::string variable_of(const FlagSpec& flag) {
 }
 
 FlagSpec without_variable(FlagSpec flag) {
+  CHECK(flag.name != "dry-run");
   flag.variable = "";
   return flag;
+}
+
+FlagSpec dry_run_flag(std::string help) {
+  return {"dry-run", "", "", std::move(help)};
 }
 
 FlagSpec yes_flag(std::string help) {
@@ -135,6 +141,16 @@ core::Result<bool> Flags::on(const std::string& name) const {
   const auto parsed = parse_switch(text(name));
   if (!parsed) return refuse(name, parsed.error().context);
   return *parsed;
+}
+
+core::Result<bool> Flags::consent(const std::string& name) const {
+  TRY(const bool is_given, on(name));
+  if (is_given && !is_typed(name)) {
+    const std::string note =
+        "note: " + value(name).shown + " in the environment stands for --" + name + "\n";
+    std::fputs(note.c_str(), stderr);
+  }
+  return is_given;
 }
 
 core::Result<std::uint64_t> Flags::count(const std::string& name, std::uint64_t least,

@@ -33,7 +33,11 @@ std::string variable_of(const FlagSpec& flag);
 
 /// The same flag without a variable. A flag that is added to a released command needs this if
 /// another command has a flag of that name, because users may have set the variable already.
+/// A flag that prevents changes must keep its variable.
 FlagSpec without_variable(FlagSpec flag);
+
+/// `--dry-run`. Every command that has it reads its variable, and refuses to ignore it otherwise.
+FlagSpec dry_run_flag(std::string help);
 
 /// `-y, --yes`.
 FlagSpec yes_flag(std::string help);
@@ -75,6 +79,8 @@ class Flags {
   core::Result<std::string> either(const std::string& one, const std::string& other) const;
   const std::string& text(const std::string& name) const;
   core::Result<bool> on(const std::string& name) const;
+  /// As on(), for a switch that confirms a change. Prints a note if a variable turns it on.
+  core::Result<bool> consent(const std::string& name) const;
   core::Result<std::uint64_t> count(const std::string& name, std::uint64_t least,
                                     std::uint64_t most) const;
   core::Result<std::uint64_t> bytes(const std::string& name, std::uint64_t least,

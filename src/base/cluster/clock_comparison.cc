@@ -6,9 +6,9 @@ namespace cluster {
 
 /// `late`: by how much this node's time is ahead of what was told. A word may come late through the
 /// log, and what was there at the first look may be old; a second one that is late is another time.
-ClockComparison::Word ClockComparison::judge(core::WallMs late, Word before, bool is_first) {
-  if (late < -kApart) return Word::another;
-  if (late <= kApart + (is_first ? kTellAgain : 0)) return Word::same;
+ClockComparison::Word ClockComparison::judge(core::WallMs late, Word before, bool is_first) const {
+  if (late < -apart_ms_) return Word::another;
+  if (late <= apart_ms_ + (is_first ? kTellAgain : 0)) return Word::same;
   return is_first || before == Word::same ? Word::none : Word::another;
 }
 
@@ -34,6 +34,10 @@ bool ClockComparison::look(const Nodes& nodes, core::WallMs now) {
   return changes;
 }
 
+void ClockComparison::forget() {
+  for (auto& [id, heard] : heard_) heard.word = Word::none;
+}
+
 bool ClockComparison::is_agreed() const {
   return std::all_of(heard_.begin(), heard_.end(),
                      [](const auto& one) { return one.second.word == Word::same; });
@@ -44,13 +48,14 @@ bool ClockComparison::has_agreed(core::Life ended) const {
   return found != agreed_to_the_end_.end() && found->second == ended.epoch;
 }
 
-std::string ClockComparison::apart() const {
-  std::string names;
-  for (const auto& [id, heard] : heard_) {
-    if (heard.word != Word::another) continue;
-    names += (names.empty() ? "" : ", ") + std::to_string(core::raw(id));
-  }
-  return names;
+bool ClockComparison::any_agrees() const {
+  return std::any_of(heard_.begin(), heard_.end(),
+                     [](const auto& one) { return one.second.word == Word::same; });
+}
+
+ClockComparison::Word ClockComparison::word_of(core::NodeId node) const {
+  const auto found = heard_.find(node);
+  return found == heard_.end() ? Word::none : found->second.word;
 }
 
 bool ClockComparison::is_confirmed(const Nodes& nodes, core::NodeId self, core::WallMs wall) {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <map>
-#include <string>
 
 #include "base/cluster/nodes.h"
 
@@ -20,17 +19,23 @@ class ClockComparison {
   /// How often nodes tell, as long as anything may expire.
   static constexpr core::WallMs kTellAgain = 10'000;
 
-  explicit ClockComparison(core::NodeId self) : self_(self) {}
+  explicit ClockComparison(core::NodeId self, core::WallMs apart_ms = kApart)
+      : self_(self), apart_ms_(apart_ms) {}
 
   /// Takes in a newer state at once, while what was told is new; `now` is what this node believes.
   /// False: that changes nothing.
   bool look(const Nodes& nodes, core::WallMs now);
 
+  /// This node's own time has jumped, so no node agrees or differs until its next report.
+  void forget();
+
   /// Every other live node has told the same time.
   bool is_agreed() const;
 
-  /// Nodes whose time is another one, for people. Empty: none is known to have another.
-  std::string apart() const;
+  /// Whether that live node is known to have this node's time, or known to have another.
+  bool agrees(core::NodeId node) const { return word_of(node) == Word::same; }
+  bool differs(core::NodeId node) const { return word_of(node) == Word::another; }
+  bool any_agrees() const;
 
   /// Whether that life, which is fenced, had the same time as this node until then.
   bool has_agreed(core::Life ended) const;
@@ -45,9 +50,11 @@ class ClockComparison {
     Word word = Word::none;
     bool operator==(const Heard&) const = default;
   };
-  static Word judge(core::WallMs late, Word before, bool is_first);
+  Word judge(core::WallMs late, Word before, bool is_first) const;
+  Word word_of(core::NodeId node) const;
 
   core::NodeId self_;
+  core::WallMs apart_ms_;
   std::map<core::NodeId, Heard> heard_;
   std::map<core::NodeId, core::Epoch> agreed_to_the_end_;
 };

@@ -114,6 +114,9 @@ struct RouteTable {
   /// `viewer`.
   std::vector<permit::Need> needs(const core::HttpRequest& request) const;
 
+  /// Whether the route's request body has the field `dry_run`.
+  bool has_preview(const RouteSpec& route) const;
+
   ErrorOverrides errors_of(const RouteSpec& route) const {
     return route.details.errors.empty() ? api.errors : route.details.errors;
   }

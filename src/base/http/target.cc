@@ -54,6 +54,10 @@ Parsed<std::optional<std::string>> Query::single(std::string_view name) const {
   return found;
 }
 
+bool Query::has(std::string_view name) const {
+  return std::ranges::any_of(parameters_, [name](const auto& one) { return one.first == name; });
+}
+
 std::string Query::first(std::string_view name) const {
   for (const auto& [key, value] : parameters_) {
     if (key == name) return value;

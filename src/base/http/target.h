@@ -29,6 +29,7 @@ class Query {
 
   /// The first one, whatever it is; empty if there is none.
   std::string first(std::string_view name) const;
+  bool has(std::string_view name) const;
 
  private:
   std::vector<std::pair<std::string, std::string>> parameters_;

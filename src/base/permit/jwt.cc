@@ -14,8 +14,9 @@ namespace permit {
 namespace {
 
 /// HMAC and `none` are absent, because a node must not be able to forge a JWT.
-constexpr std::array<std::string_view, 9> kJwtAlgorithms{
-    "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"};
+constexpr std::array<std::string_view, 12> kJwtAlgorithms{"RS256", "RS384", "RS512",   "PS256",
+                                                          "PS384", "PS512", "ES256",   "ES384",
+                                                          "ES512", "EdDSA", "Ed25519", "Ed448"};
 
 /// An issuer that sets `nbf` to its current time can be slightly ahead of the node.
 constexpr core::WallMs kNotBeforeSkewMs = 5'000;
@@ -25,9 +26,7 @@ tl::unexpected<core::Error> bad_claim(std::string_view name, std::string_view ru
 }
 
 core::Result<nlohmann::json> decode_jwt_part(std::string_view part, std::string_view name) {
-  std::string padded(part);
-  padded.append((4 - part.size() % 4) % 4, '=');
-  const auto bytes = core::decode_base64(padded, core::Base64::url);
+  const auto bytes = core::decode_unpadded_base64url(part);
   auto json = core::json_or_null<nlohmann::json>(bytes.value_or(""), kMaxJwtBytes);
   if (json.is_object()) return json;
   return core::fail(core::Errc::invalid,
@@ -97,6 +96,32 @@ core::Result<Grant> parse_jwt_grant(const std::string& text, const JwtIssuer& is
                                          text, fmt::join(issuer.prefixes, " ")));
 }
 
+/// Splitting such a string would let a name with a space add a grant.
+bool lists_several_grants(const std::string& text) {
+  for (std::size_t at = text.find(' '); at != std::string::npos; at = text.find(' ', at + 1)) {
+    const auto grant = parse_grant(std::string_view(text).substr(at + 1));
+    if (grant && is_over_names(grant->right)) return true;
+  }
+  return false;
+}
+
+core::Result<std::vector<Grant>> listed_grants(const nlohmann::json& payload,
+                                               const JwtIssuer& issuer) {
+  if (!payload.contains("grants")) {
+    return bad_claim("grants", "is required, unless the issuer has grant_rules in --jwt-issuers");
+  }
+  TRY(const std::vector<std::string> texts, list_claim(payload, "grants"));
+  if (payload["grants"].is_string() && lists_several_grants(texts.front())) {
+    return bad_claim("grants", "has several grants in one string; send them as an array");
+  }
+  std::vector<Grant> grants;
+  for (const std::string& text : texts) {
+    TRY(Grant grant, parse_jwt_grant(text, issuer));
+    grants.push_back(std::move(grant));
+  }
+  return grants;
+}
+
 }  // namespace
 
 bool has_jwt_form(std::string_view text) {
@@ -107,9 +132,10 @@ bool has_jwt_form(std::string_view text) {
 
 core::Result<JwtClaims> read_jwt(std::string_view text) {
   if (text.size() > kMaxJwtBytes) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("the JWT has {} bytes, but the limit is {}; use fewer grants",
-                                  text.size(), kMaxJwtBytes));
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("the JWT has {} bytes, but the limit is {}; use fewer grants or claims",
+                    text.size(), kMaxJwtBytes));
   }
   if (!has_jwt_form(text)) {
     return core::fail(core::Errc::invalid, "a JWT must have three parts, separated by dots");
@@ -117,7 +143,7 @@ core::Result<JwtClaims> read_jwt(std::string_view text) {
   const std::size_t first = text.find('.');
   TRY(const auto header, decode_jwt_part(text.substr(0, first), "header"));
   TRY_VOID(check_jwt_header(header));
-  TRY(const auto payload,
+  TRY(auto payload,
       decode_jwt_part(text.substr(first + 1, text.rfind('.') - first - 1), "payload"));
   JwtClaims claims{};
   TRY(claims.key_id, text_claim(header, "kid"));
@@ -129,7 +155,7 @@ core::Result<JwtClaims> read_jwt(std::string_view text) {
   if (payload.contains("nbf")) {
     TRY(claims.not_before_ms, time_claim(payload, "nbf"));
   }
-  TRY(claims.grants, list_claim(payload, "grants"));
+  claims.payload = std::move(payload);
   return claims;
 }
 
@@ -148,10 +174,8 @@ core::Result<Token> token_of(const JwtClaims& claims, const JwtIssuer& issuer,
               .grants = {},
               .expires_at_ms = claims.expires_at_ms,
               .is_jwt = true};
-  for (const std::string& text : claims.grants) {
-    TRY(Grant grant, parse_jwt_grant(text, issuer));
-    token.grants.push_back(std::move(grant));
-  }
+  TRY(token.grants, issuer.grant_rules.empty() ? listed_grants(claims.payload, issuer)
+                                               : derive_grants(issuer.grant_rules, claims.payload));
   return token;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,8 +14,9 @@
 
 namespace permit {
 
-/// Half of the limit of a request's head, so that a JWT fits into a URL or a header.
-inline constexpr std::size_t kMaxJwtBytes = 8 * 1024;
+/// Holds the 200 group IDs that some identity providers send. A listener that accepts JWTs adds it
+/// to the limit of a request's head.
+inline constexpr std::size_t kMaxJwtBytes = std::size_t{32} * 1024;
 
 /// The header and claims of a JWT (RFC 7519). Trust them only after verifying the signature.
 struct JwtClaims {
@@ -24,7 +26,7 @@ struct JwtClaims {
   std::string subject;
   core::WallMs expires_at_ms = 0;
   std::optional<core::WallMs> not_before_ms{};
-  std::vector<std::string> grants{};
+  nlohmann::json payload{};  // All claims.
   bool operator==(const JwtClaims&) const = default;
 };
 

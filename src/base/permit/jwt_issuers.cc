@@ -36,6 +36,37 @@ core::Result<void> read_setting(const nlohmann::json& value, std::vector<std::st
   return {};
 }
 
+core::Result<void> read_conditions(const nlohmann::json& value, GrantRule& rule) {
+  if (!value.is_object() || value.size() > kMaxIssuerList) {
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("'when' must be an object with at most {} claims", kMaxIssuerList));
+  }
+  for (const auto& [claim, wanted] : value.items()) {
+    const bool is_literal = wanted.is_boolean() || wanted.is_number_integer();
+    TRY_VOID(read_setting(is_literal ? nlohmann::json(wanted.dump()) : wanted, rule.when[claim]));
+  }
+  return {};
+}
+
+core::Result<void> read_setting(const nlohmann::json& value, std::vector<GrantRule>& into) {
+  const auto malformed = [] {
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format(R"(must be an array of 1 to {} objects like {{"when":{{"scope":)"
+                    R"("chat"}},"grants":["read:users/{{sub}}/"]}}, where "when" is optional)",
+                    kMaxIssuerList));
+  };
+  if (!value.is_array() || value.empty() || value.size() > kMaxIssuerList) return malformed();
+  for (const nlohmann::json& entry : value) {
+    if (!entry.contains("grants") || entry.size() != 1 + entry.count("when")) return malformed();
+    GrantRule& rule = into.emplace_back();
+    if (!read_setting(entry["grants"], rule.grants) || rule.grants.empty()) return malformed();
+    if (entry.contains("when")) TRY_VOID(read_conditions(entry["when"], rule));
+  }
+  return {};
+}
+
 core::Result<void> read_issuer_field(const std::string& name, const nlohmann::json& value,
                                      JwtIssuer& issuer) {
   if (name == "issuer") return read_setting(value, issuer.issuer);
@@ -44,9 +75,10 @@ core::Result<void> read_issuer_field(const std::string& name, const nlohmann::js
   if (name == "public_keys") return read_setting(value, issuer.public_keys);
   if (name == "jwks_url") return read_setting(value, issuer.jwks_url);
   if (name == "jwks_ca") return read_setting(value, issuer.jwks_ca);
-  return core::fail(
-      core::Errc::invalid,
-      "unknown field; use issuer, audience, prefixes, public_keys, jwks_url or jwks_ca");
+  if (name == "grant_rules") return read_setting(value, issuer.grant_rules);
+  return core::fail(core::Errc::invalid,
+                    "unknown field; use issuer, audience, prefixes, public_keys, jwks_url, jwks_ca "
+                    "or grant_rules");
 }
 
 const char* missing_issuer_field(const JwtIssuer& issuer) {
@@ -68,6 +100,14 @@ core::Result<JwtIssuer> parse_issuer(const nlohmann::json& entry, const std::str
   }
   if (const char* missing = missing_issuer_field(issuer)) {
     return core::fail(core::Errc::invalid, fmt::format("{} needs a non-empty {}", place, missing));
+  }
+  for (const GrantRule& rule : issuer.grant_rules) {
+    for (const std::string& grant : rule.grants) {
+      const auto checked = check_grant_template(grant, issuer.prefixes);
+      if (checked) continue;
+      return core::fail(core::Errc::invalid, fmt::format("{}.grant_rules: '{}' {}", place, grant,
+                                                         checked.error().context));
+    }
   }
   return issuer;
 }

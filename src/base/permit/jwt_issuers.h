@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "base/permit/grant_rules.h"
 
 namespace permit {
 
@@ -17,6 +18,7 @@ struct JwtIssuer {
   std::vector<std::string> public_keys{};  // Paths of PEM files.
   std::string jwks_url{};                  // Empty: none.
   std::string jwks_ca{};                   // Path of a PEM file. Empty: the system's CAs.
+  std::vector<GrantRule> grant_rules{};    // Empty: the claim `grants` lists the grants.
   bool operator==(const JwtIssuer&) const = default;
 };
 

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/core/bytes.h"
 #include "base/core/time.h"
 #include "base/http/http_message.h"
+#include "base/ports/request_memory.h"
 #include "base/ports/task.h"
 
 namespace ports {
@@ -60,6 +62,13 @@ class HttpExchange {
 
   /// Ends the present or the next wait().
   virtual void wake() = 0;
+
+  /// The connection's share of the memory for requests. The connection itself counts the request's
+  /// body, and the part of a stalled response that the handler has not counted.
+  virtual MemoryAccount memory() const { return {}; }
+
+  /// When the request's credential expires. No record may be sent from then on.
+  virtual std::optional<core::WallMs> credential_expiry_ms() const { return std::nullopt; }
 };
 
 /// Answers requests. `handle` runs on the connection's network thread, one request of a connection

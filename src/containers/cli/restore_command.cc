@@ -97,7 +97,7 @@ core::Result<container::Backup> read_source(const AdminCall& call) {
 
 AdminTask restore(AdminCall& call) {
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
-  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   CO_TRY(const bool pulls, call.flags.on("pull"));
   CO_TRY(const container::Backup backup, read_source(call));
   const std::vector<std::string> stacks = call.flags.list("stack");
@@ -145,7 +145,7 @@ CommandSpec restore_command() {
            without_variable(
                {"pull", "", "",
                 "Resolve image tags in their registries, instead of using the backup's digests"}),
-           {"dry-run", "", "", "Show the changes without applying them"},
+           dry_run_flag("Show the changes without applying them"),
            yes_flag("Apply the changes without asking for confirmation")})),
       .examples =
           "  # Compare the backup with the cluster without changing anything\n"

@@ -384,8 +384,7 @@ std::vector<FlagSpec> deploy_flags() {
                    "failover defaults that new stacks have; later deploys keep them"});
   flags.push_back(force_flag());
   for (FlagSpec& flag : image_flags()) flags.push_back(std::move(flag));
-  flags.push_back(
-      {"dry-run", "", "", "Show the effect on services and volumes, and change nothing"});
+  flags.push_back(dry_run_flag("Show the effect on services and volumes, and change nothing"));
   flags.push_back(timeout_flag("10m", "Maximum time to wait until all instances are up"));
   return with_volume_choices(
       api_flags(with_waiting(kWaitsUnlessDetached, "the instances are up", std::move(flags))));

@@ -47,6 +47,7 @@ ContainerNode::ContainerNode(ContainerNodePorts ports, ContainerNodeOptions opti
       proposer_(ports_.executor, ports_.log, ports_.timers, options_.proposer),
       pulse_(ports_, options_.node, [this] { return proposer_.view(); }),
       requests_(ports_.peers, options_.node, [this] { return proposer_.view(); }),
+      clock_(ports_.timers, requests_, options_.node, [this] { return proposer_.view(); }),
       uploads_(ports_, requests_, options_.node, [this] { return proposer_.view(); }),
       volumes_(ports_, proposer_, requests_, [this] { return registration_.life(); }),
       images_(ports_.engine),
@@ -96,6 +97,7 @@ ContainerNode::~ContainerNode() {
 }
 
 void ContainerNode::wire() {
+  clock_.log_warning = [this](const std::string& line) { log_warning(line); };
   const auto tell = [this](const std::string& line) { log_line(line); };
   reconciler_.log_line = tell;
   network_.log_line = tell;
@@ -159,6 +161,7 @@ Task<Result<void>> ContainerNode::start() {
   loops_.spawn(run_registration());
   loops_.spawn(leader_.run());
   loops_.spawn(backup_keeper_.run());
+  loops_.spawn(clock_.run());
   loops_.spawn(images_ahead_.run());
   loops_.spawn(uploads_.run_fetches());
   loops_.spawn(
@@ -181,7 +184,8 @@ ModuleContext ContainerNode::module_context() {
           .log_warning = [this](const std::string& line) { log_warning(line); },
           .set_attached = std::bind_front(&Reconciler::set_attached, &reconciler_),
           .has_log_room = [this] { return ports_.consensus.has_room(); },
-          .set_disk_full = [this](bool is_full) { is_disk_full_ = is_full; }};
+          .set_disk_full = [this](bool is_full) { is_disk_full_ = is_full; },
+          .plausible_now = [this] { return clock_.now(); }};
 }
 
 Task<void> ContainerNode::stop() {
@@ -457,6 +461,8 @@ ContainerStatus ContainerNode::status() const {
   status.has_quorum = fence.has_quorum(now);
   status.is_fenced = fence.state() != FenceState::open;
   status.fenced_because = fence.because();
+  status.clock_warning = clock_.warning();
+  status.date_ms = clock_.now().date_ms();
   status.leader = standing.leader;
   status.is_leader = standing.is_leader;
   if (fence.quorum()) status.quorum_age = now - fence.quorum()->as_of;

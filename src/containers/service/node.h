@@ -8,6 +8,7 @@
 
 #include "base/drivers/loops.h"
 #include "containers/service/backup_keeper.h"
+#include "containers/service/clock_keeper.h"
 #include "containers/service/drives/mount_keeper.h"
 #include "containers/service/leader.h"
 #include "containers/service/modules/module.h"
@@ -136,6 +137,7 @@ class ContainerNode final : public ContainerService {
   ContainerProposer proposer_;
   Pulse pulse_;
   NodeRequests requests_;
+  ClockKeeper clock_;
   LocalUploads uploads_;
   LocalVolumes volumes_;
   Images images_;

@@ -33,6 +33,7 @@ enum class NodeRequest : std::uint8_t {
   ports = 18,
   storage = 19,
   volume_backups = 20,
+  clock = 21,
 };
 
 /// Routes requests to a handler on any node, this one included. Use it on the logic thread.

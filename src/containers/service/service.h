@@ -27,6 +27,8 @@ struct ContainerStatus {
   bool is_leader = false;
   std::optional<core::Time> quorum_age;   // Since it was last sure of a quorum; none: never yet.
   std::optional<core::Time> guard_until;  // Until when its guard lets runs go on; none: no guard.
+  std::string clock_warning;              // Empty unless the clocks of the nodes differ.
+  core::WallMs date_ms = 0;               // The latest plausible time.
 
   struct Probe {
     /// Since the last answered one left; none: it has not answered this leader.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/any_io_executor.hpp>
 #include <cstdint>
 #include <functional>
@@ -9,14 +10,13 @@
 #include <set>
 #include <string>
 
-#include "base/cluster/clock_comparison.h"
+#include "base/cluster/plausible_clock.h"
 #include "base/core/ids.h"
 #include "base/ports/signal.h"
 #include "base/ports/timers.h"
 #include "streams/engine/active_streams.h"
 #include "streams/engine/engine_status.h"
 #include "streams/engine/lifecycle/expiry.h"
-#include "streams/engine/lifecycle/expiry_clock.h"
 #include "streams/engine/local_node.h"
 #include "streams/engine/log/log_archive.h"
 #include "streams/engine/log/proposer.h"
@@ -24,6 +24,7 @@
 #include "streams/engine/storage/block_reader.h"
 #include "streams/engine/storage/reservations.h"
 #include "streams/model/rejection_text.h"
+#include "streams/model/retention/retention_memory.h"
 #include "streams/ports/object_store.h"
 #include "streams/ports/wal.h"
 
@@ -47,9 +48,9 @@ struct EngineContext {
         blocks(
             ports.executor, ports.store, [this](core::ObjectId id) { return stored_object(id); },
             how.block_cache_bytes, how.reads),
-        expiry(how.least_slack_ms),
-        clock(ports.timers.now(), ports.timers.wall_now(), told_ms()),
-        clocks(who.node),
+        expiry(who, how.least_slack_ms),
+        clock({.self = who.node, .last_report_ms = told_ms(), .is_paused = how.is_retention_paused},
+              read_clocks()),
         upload_wanted(ports.executor),
         expiry_settled(ports.executor) {}
 
@@ -88,11 +89,16 @@ struct EngineContext {
     return is_takeover() ? row.owner.node == of.node : row.owner == life;
   }
 
-  /// By which streams expire.
-  core::WallMs now_ms() { return clock.look(ports.timers.now(), ports.timers.wall_now()); }
+  cluster::ClockReading read_clocks() const {
+    return {ports.timers.now(), ports.timers.wall_now()};
+  }
+  /// By which data is dated and deleted.
+  core::PlausibleTime now() { return clock.now(read_clocks()); }
+  /// For TouchStreams::told_ms.
+  core::WallMs report_ms() { return clock.report_ms(read_clocks()); }
   /// Any use so far may be one that nobody knows of.
   void assume_all_used() {
-    expiry.assume_used(now_ms());
+    expiry.assume_used(now());
     lacks_uses = true;
   }
   /// When this node, in an earlier life, said last what time it was; 0: never.
@@ -101,13 +107,15 @@ struct EngineContext {
     return row == nullptr ? 0 : row->told_ms;
   }
 
-  /// Producers that did not append since then are forgotten.
-  core::WallMs producers_since(const stream::ProducerTable& table) const {
-    return table.newest_ms() - options.producer_expiry.count();
+  /// Producers that did not append since then are forgotten. `newest_ms` is the date of the
+  /// stream's newest append.
+  core::WallMs producers_since(core::WallMs newest_ms) {
+    const core::WallMs expiry_ms = options.producer_expiry.count();
+    return std::min(newest_ms - expiry_ms, now().cutoff_ms(expiry_ms));
   }
   /// Whoever was lost before then, with a data object, would be forgotten by now. By the clock: it
   /// may be that nobody but those who are refused appends to the stream.
-  core::WallMs losses_since() { return now_ms() - options.producer_expiry.count(); }
+  core::WallMs losses_since() { return now().cutoff_ms(options.producer_expiry.count()); }
 
   EnginePorts ports;
   core::Life life;  // Who speaks to the command log...
@@ -116,8 +124,8 @@ struct EngineContext {
   ActiveStreams active;
   BlockReader blocks;
   Expiry expiry;
-  ExpiryClock clock;
-  cluster::ClockComparison clocks;  // This one and those of the other nodes.
+  cluster::PlausibleClock clock;
+  stream::RetentionMemory retention_memory;
   EngineStats stats;
   CleanerStats cleaner_stats;
   /// Why the last cleaner run of a partition failed, until a run succeeds.

@@ -7,6 +7,7 @@
 #include "streams/engine/cleaner/cleaner.h"
 #include "streams/engine/erasure/wal_eraser.h"
 #include "streams/engine/lifecycle/caretaker.h"
+#include "streams/engine/lifecycle/clock_warnings.h"
 #include "streams/engine/lifecycle/recovery.h"
 #include "streams/engine/lifecycle/stream_creator.h"
 #include "streams/engine/lifecycle/stream_transfers.h"
@@ -27,13 +28,30 @@ bool did_last_life_write(const EngineContext& context) {
   return row != nullptr && next(row->opened) == context.life.epoch;
 }
 
+/// Whether the last incarnation stored records with timestamps well after its last reported time.
+/// Release 0.4 dated the uses of streams with that time, which lags for an hour after a downtime.
+bool had_lagging_clock(EngineContext& context) {
+  const core::PlausibleTime now = context.now();
+  if (context.clock.doubted() <= 0) return false;
+  const core::WallMs reported_ms = context.told_ms() + cluster::ExpiryClock::kAway;
+  const stream::ViewPtr view = context.view();
+  for (const auto& [id, row] : view->streams) {
+    if (row.owner.node != context.life.node || row.extents.empty()) continue;
+    const stream::Extent& newest = row.extents.back();
+    if (newest.newest_ms <= reported_ms || now.is_future(newest.newest_ms)) continue;
+    if (view->objects.find(newest.object)->reserved_ms <= reported_ms) return true;
+  }
+  return false;
+}
+
 /// A clean stop tells the command log all uses of streams with a TTL. After anything else it may
 /// lack those within a slack, if the last life's own log vouches for that, or any.
 void assume_uses(EngineContext& context, const Recovery& recovery, bool has_left) {
+  if (had_lagging_clock(context)) return context.assume_all_used();
   if (has_left && did_last_life_write(context)) return;
   const core::Life last{context.life.node, core::Epoch{raw(context.life.epoch) - 1}};
   if (!recovery.has_kept_to_slack(last)) return context.assume_all_used();
-  context.expiry.assume_slack(context.now_ms());
+  context.expiry.assume_slack(context.now());
 }
 
 /// Adopts all streams of the node's earlier incarnations, even those without WAL records.
@@ -91,7 +109,8 @@ struct Engine::Parts {
   StreamAdmin admin{context, finder, queue, reader, uploader};
   StreamTransactions transactions{context, finder, opener, queue};
   EngineStatus status{context, queue, uploader.trimmer()};
-  std::optional<TimeSearch> times;  // Needs the engine, so its first use creates it.
+  std::vector<core::NodeId> clocks_apart;  // As last logged.
+  std::optional<TimeSearch> times;         // Needs the engine, so its first use creates it.
 };
 
 Engine::Engine(EnginePorts ports, core::Life life, const EngineOptions& options, EngineHooks hooks)
@@ -108,6 +127,7 @@ Engine::~Engine() = default;
 
 ports::Task<core::Result<void>> Engine::start(bool has_left) {
   const PhaseHold recovering(options().phases, Phase::recovery);
+  if (options().is_retention_paused) log(kRetentionPausedWarning);
   Recovery recovery(context());
   CO_TRY(const std::vector<core::Life> earlier, co_await recovery.run());
   parts_->uploader.trimmer().add_earlier_lives(earlier);
@@ -255,21 +275,13 @@ ports::Task<void> Engine::run_wal_eraser() {
 /// dated looks old, so all streams count as used during that time.
 void Engine::observe(const stream::View& view) {
   if (!context().options.is_log_shared) return;
-  const cluster::Nodes& nodes = view.nodes;
-  const bool is_doubted = context().clock.doubted() != 0;
-  const core::WallMs wall = is_doubted ? context().ports.timers.wall_now() : 0;
-  if (is_doubted && cluster::ClockComparison::is_confirmed(nodes, context().life.node, wall)) {
-    context().clock.believe();
-  }
-  const std::string before = context().clocks.apart();
-  if (!context().clocks.look(nodes, context().now_ms())) return;
-  const std::string apart = context().clocks.apart();
-  context().expiry.hold(!context().clocks.is_agreed(), !apart.empty());
-  if (apart == before) return;
+  context().clock.compare(view.nodes, context().read_clocks());
+  const std::vector<core::NodeId> apart = context().clock.dissenters();
+  if (std::exchange(parts_->clocks_apart, apart) == apart) return;
+  context().expiry.set_clocks_apart(!apart.empty());
   context().assume_all_used();
-  context().log_line(apart.empty() ? std::string("the clocks of all nodes agree again")
-                                   : "this node's clock and the clock of node " + apart +
-                                         " do not agree: no stream expires before they do");
+  context().log_line(apart.empty() ? "the clocks of all nodes agree again"
+                                   : clock_disagreement_warning(apart));
 }
 
 void Engine::note_heartbeat(core::Time sent) {
@@ -277,9 +289,7 @@ void Engine::note_heartbeat(core::Time sent) {
 }
 
 core::WallMs Engine::accept_clock() {
-  const core::WallMs jump = context().clock.doubted();
-  context().clock.believe();
-  return jump;
+  return context().clock.believe(context().read_clocks());
 }
 
 void Engine::on_append(std::function<void(core::StreamId, std::size_t bytes)> listener) {

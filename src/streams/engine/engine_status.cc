@@ -2,6 +2,7 @@
 
 #include "base/drivers/slice.h"
 #include "streams/engine/append/append_queue.h"
+#include "streams/engine/lifecycle/clock_warnings.h"
 #include "streams/engine/storage/damage_watch.h"
 #include "streams/engine/upload/wal_trimmer.h"
 
@@ -31,6 +32,14 @@ EngineGauges EngineStatus::gauges() const {
           .block_cache_bytes = context_.blocks.cached_bytes(),
           .alive_at = context_.alive_at,
           .clock_jump_ms = context_.clock.doubted()};
+}
+
+std::vector<std::string> EngineStatus::retention_warnings() const {
+  std::vector<std::string> warnings;
+  if (context_.options.is_retention_paused) warnings.emplace_back(kRetentionPausedWarning);
+  const std::vector<core::NodeId> apart = context_.clock.dissenters();
+  if (!apart.empty()) warnings.push_back(clock_disagreement_warning(apart));
+  return warnings;
 }
 
 WalStatus EngineStatus::wal() const {

@@ -11,8 +11,8 @@ const EngineOptions& LocalNode::options() const {
   return context_.options;
 }
 
-core::WallMs LocalNode::now_ms() const {
-  return context_.now_ms();
+core::PlausibleTime LocalNode::now() const {
+  return context_.now();
 }
 
 bool LocalNode::is_stopping() const {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/core/identity.h"
+#include "base/core/plausible_time.h"
 #include "base/ports/timers.h"
 #include "streams/engine/log/proposer.h"
 #include "streams/engine/options.h"
@@ -50,8 +51,8 @@ class LocalNode {
   ports::ObjectStore& store() const { return ports_.store; }
   const EngineOptions& options() const;
 
-  /// The wall time without unconfirmed jumps of the clock. Use it for anything that expires.
-  core::WallMs now_ms() const;
+  /// The time by which data is dated and deleted.
+  core::PlausibleTime now() const;
   bool is_stopping() const;
   /// Whether this node runs the cluster's singleton jobs. Always true for a single node.
   bool holds_lease() const;

@@ -60,6 +60,8 @@ struct EngineOptions {
   std::chrono::milliseconds orphan_interval{600'000};
   /// Removed records leave the data objects and WALs within this time.
   core::Time erase_within = std::chrono::hours(24);
+  /// Nothing is deleted by age, and no stream is trimmed by size.
+  bool is_retention_paused = false;
   /// Other nodes write to the command log too: what this node's view lacks may be there.
   bool is_log_shared = false;
   /// After so long without a heartbeat in the log, others may have taken over: reads then ask the

@@ -45,7 +45,7 @@ ports::Task<core::Result<std::vector<bool>>> StreamAdmin::create_streams(
     command.life = context_.life;
     command.name = std::move(name);
     command.config.content_type = kBytes;
-    command.at_ms = context_.now_ms();
+    command.at_ms = context_.now().date_ms();
     command.placed = true;
     commands.emplace_back(std::move(command));
   }

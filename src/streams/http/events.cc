@@ -54,7 +54,7 @@ void pack(ServeThread& thread, Session& session, std::vector<core::Bytes>& parts
 
 /// Sends what one read found: its records, and always where that leaves the reader.
 ports::Task<bool> send_reply(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
-                             const stream::ReadReply& reply) {
+                             stream::ReadReply& reply, ports::MemoryHold& memory) {
   std::vector<core::Bytes> parts;
   if (reply.next > reply.start) {
     auto data = durable::data_event(session.content_type, reply.slices);
@@ -63,6 +63,7 @@ ports::Task<bool> send_reply(ServeThread& thread, ports::HttpExchange& exchange,
       co_return false;
     }
     parts.emplace_back(std::move(*data));
+    reply.slices.clear();
     thread.metrics.events_sent.add();
   }
   durable::Control control;
@@ -77,28 +78,27 @@ ports::Task<bool> send_reply(ServeThread& thread, ports::HttpExchange& exchange,
   session.ended = control.closed;
   pack(thread, session, parts);
   if (is_first && session.is_packed) parts.insert(parts.begin(), http::PiecePacker::head());
-  thread.charge(parts);
+  thread.charge(parts, memory);
   co_return co_await exchange.write(std::move(parts));
 }
 
 /// The reader is not where the feed is: read on from where it is.
 ports::Task<bool> catch_up(ServeThread& thread, ports::HttpExchange& exchange, Session& session) {
-  if (thread.is_full()) co_return false;  // It comes back, and goes on from where it was.
   thread.metrics.feed_fallbacks.add();
   stream::ReadRequest request;
   request.name = session.name;
   request.from = stream::ReadStart::offset;
   request.offset = session.position;
-  request.max_bytes = thread.allowance(thread.options.sse_chunk);
-  request.at_ms = thread.clock.wall_now();
-  const auto reply = co_await thread.read(std::move(request));
+  request.max_bytes = thread.options.sse_chunk;
+  ports::MemoryHold memory(exchange.memory());
+  auto reply = co_await thread.read_for(exchange, std::move(request), memory);
   if (!reply || reply->status != stream::ReadStatus::ok) co_return false;
-  co_return co_await send_reply(thread, exchange, session, *reply);
+  co_return co_await send_reply(thread, exchange, session, *reply, memory);
 }
 
 /// Takes what the feed has for the reader; nothing if it has to read from the service.
 core::Result<std::vector<core::Bytes>> take_events(ServeThread& thread, Session& session,
-                                                   Feed& feed) {
+                                                   Feed& feed, std::size_t& events) {
   std::vector<core::Bytes> parts;
   const std::uint64_t cursor = cursor_of(thread, session);
   for (std::size_t i = 0; i < kEventsAtOnce && feed.tail() > session.position; ++i) {
@@ -115,7 +115,7 @@ core::Result<std::vector<core::Bytes>> take_events(ServeThread& thread, Session&
       parts.push_back(std::move(event->data));
       parts.push_back(std::move(event->control));
     }
-    thread.metrics.events_sent.add();
+    events += 1;
   }
   if (parts.empty() && feed.closed() && feed.tail() == session.position) {
     parts.push_back(feed.end_event());
@@ -125,16 +125,45 @@ core::Result<std::vector<core::Bytes>> take_events(ServeThread& thread, Session&
   return parts;
 }
 
+/// Sends the reader its next events. False: the response ends, and the reader reconnects.
+ports::Task<bool> send_news(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
+                            Feed& feed) {
+  const core::Offset position = session.position;
+  const http::PackedSum sum = session.sum;
+  std::size_t events = 0;
+  auto parts = take_events(thread, session, feed, events);
+  if (!parts) {
+    exchange.abort();
+    co_return false;
+  }
+  if (parts->empty()) co_return co_await catch_up(thread, exchange, session);
+  const std::size_t bytes = core::total_size(*parts);
+  ports::MemoryHold memory(exchange.memory());
+  if (!memory.resize(bytes)) {
+    // The readers of a large event take turns.
+    parts->clear();
+    session.position = position;
+    session.sum = sum;
+    session.ended = false;
+    const core::Time give_up = thread.clock.now() + ServeThread::kRoomPatience;
+    co_return co_await thread.wait_for_room(exchange, memory, bytes, give_up);
+  }
+  thread.metrics.events_sent.add(events);
+  thread.charge(*parts, memory);
+  co_return co_await exchange.write(std::move(*parts));
+}
+
 ports::Task<void> follow(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
                          Feed& feed, LiveUse& use) {
   session.spoke = thread.clock.now();
   for (core::Time now = session.spoke; !session.ended && !thread.ending && now < session.deadline;
        now = thread.clock.now()) {
+    if (thread.has_expired(exchange)) co_return;
     if (!feed.has_news(session.position)) {
       const core::Time beat = session.spoke + thread.options.sse_heartbeat;
       const core::Time until = std::min({session.deadline, beat, use.due()});
-      const ports::HttpWake wake =
-          co_await exchange.wait(std::max(until - now, core::Time::zero()));
+      const core::Time pause = std::max(until - now, core::Time::zero());
+      const ports::HttpWake wake = co_await exchange.wait(thread.credential_time(exchange, pause));
       if (wake == ports::HttpWake::peer_gone) co_return;
       co_await use.tell();
       const core::Time woke = thread.clock.now();
@@ -147,15 +176,7 @@ ports::Task<void> follow(ServeThread& thread, ports::HttpExchange& exchange, Ses
       continue;
     }
     if (feed.gone()) co_return;
-    auto parts = take_events(thread, session, feed);
-    if (!parts) co_return exchange.abort();
-    bool sent = false;
-    if (parts->empty()) {
-      sent = co_await catch_up(thread, exchange, session);
-    } else {
-      thread.charge(*parts);
-      sent = co_await exchange.write(std::move(*parts));
-    }
+    const bool sent = co_await send_news(thread, exchange, session, feed);
     if (!sent) co_return;
     session.spoke = thread.clock.now();
   }
@@ -164,7 +185,7 @@ ports::Task<void> follow(ServeThread& thread, ports::HttpExchange& exchange, Ses
 /// What ended early, since the stream moved for example, lasts until then.
 ports::Task<void> stay_open(ServeThread& thread, ports::HttpExchange& exchange, core::Time until) {
   while (!thread.ending) {
-    const core::Time left = until - thread.clock.now();
+    const core::Time left = thread.credential_time(exchange, until - thread.clock.now());
     if (left <= core::Time::zero()) co_return;
     if (co_await exchange.wait(left) == ports::HttpWake::peer_gone) co_return;
   }
@@ -173,17 +194,13 @@ ports::Task<void> stay_open(ServeThread& thread, ports::HttpExchange& exchange, 
 /// Reads for the first time. Responds, and returns the status, if that is the whole answer.
 ports::Task<unsigned> begin(ServeThread& thread, ports::HttpExchange& exchange, Session& session,
                             durable::ReadQuery query) {
-  if (thread.is_full()) {
-    exchange.respond(durable::answer_overloaded());
-    co_return 503;
-  }
   stream::ReadRequest request;
   request.name = session.name;
   request.from = query.from;
   request.offset = query.offset;
-  request.max_bytes = thread.allowance(thread.options.sse_chunk);
-  request.at_ms = thread.clock.wall_now();
-  const auto reply = co_await thread.read(std::move(request));
+  request.max_bytes = thread.options.sse_chunk;
+  ports::MemoryHold memory(exchange.memory());
+  auto reply = co_await thread.read_for(exchange, std::move(request), memory);
   if (!reply || reply->status != stream::ReadStatus::ok || thread.ending) {
     core::HttpResponse response =
         !reply          ? durable::answer_error(reply.error(), exchange.request().target)
@@ -208,7 +225,7 @@ ports::Task<unsigned> begin(ServeThread& thread, ports::HttpExchange& exchange, 
   if (cursor != durable::cursor_interval(now)) session.cursor = cursor;
   session.is_packed = query.takes_gzip;
   exchange.begin(durable::begin_sse(session.content_type, session.is_packed));
-  const bool sent = co_await send_reply(thread, exchange, session, *reply);
+  const bool sent = co_await send_reply(thread, exchange, session, *reply, memory);
   session.ended = session.ended || !sent;
   co_return 0;
 }

@@ -10,7 +10,7 @@
 namespace drivers {
 namespace {
 
-enum class Waited : std::uint8_t { news, timeout, ending, peer_gone };
+enum class Waited : std::uint8_t { news, timeout, expired, ending, peer_gone };
 
 ports::Task<Waited> wait_for_news(ServeThread& thread, ports::HttpExchange& exchange, Feed& feed,
                                   LiveUse& use, core::Offset position, core::Time deadline) {
@@ -18,8 +18,9 @@ ports::Task<Waited> wait_for_news(ServeThread& thread, ports::HttpExchange& exch
     if (thread.ending) co_return Waited::ending;
     const core::Time now = thread.clock.now();
     if (now >= deadline) co_return Waited::timeout;
+    if (thread.has_expired(exchange)) co_return Waited::expired;
     const core::Time pause = std::max(std::min(deadline, use.due()) - now, core::Time::zero());
-    const ports::HttpWake wake = co_await exchange.wait(pause);
+    const ports::HttpWake wake = co_await exchange.wait(thread.credential_time(exchange, pause));
     if (wake == ports::HttpWake::peer_gone) co_return Waited::peer_gone;
     co_await use.tell();
   }
@@ -31,10 +32,11 @@ std::uint64_t cursor_for(ServeThread& thread, const durable::ReadQuery& query) {
 }
 
 core::HttpResponse answer_found(ServeThread& thread, const durable::ReadQuery& query,
-                                const stream::ReadReply& reply, std::string_view target) {
+                                const stream::ReadReply& reply, ports::MemoryHold& memory,
+                                std::string_view target) {
   auto body = durable::join_body(reply.facts.config.content_type, reply.slices);
   if (!body) return durable::answer_error(body.error(), target);
-  thread.charge(*body);
+  thread.charge(*body, memory);
   return durable::answer_read(query, reply, std::move(*body), cursor_for(thread, query));
 }
 
@@ -51,14 +53,15 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
   request.from = query.from;
   request.offset = query.offset;
   for (;;) {
-    if (thread.is_full()) co_return durable::answer_overloaded();
-    request.at_ms = thread.clock.wall_now();
-    request.max_bytes = thread.allowance(thread.read_size(query.accepts));
-    const auto reply = co_await thread.read(request);
+    request.max_bytes = thread.read_size(query.accepts);
+    ports::MemoryHold memory(exchange.memory());
+    const auto reply = co_await thread.read_for(exchange, request, memory);
     if (!reply) co_return durable::answer_error(reply.error(), exchange.request().target);
     if (reply->status != stream::ReadStatus::ok) co_return durable::answer_unreadable(*reply);
-    if (reply->next > reply->start)
-      co_return answer_found(thread, query, *reply, exchange.request().target);
+    // An expiry during the read leaves a response without records that is not up to date.
+    if (reply->next > reply->start || (!reply->up_to_date() && thread.has_expired(exchange))) {
+      co_return answer_found(thread, query, *reply, memory, exchange.request().target);
+    }
     const core::Offset tail = reply->next;
     const bool is_over = seat && seat->feed().gone();  // Of a stream that is there again: ask anew.
     if (reply->at_end() || is_over || is_last) {
@@ -72,7 +75,7 @@ ports::Task<core::HttpResponse> long_poll(ServeThread& thread, ports::HttpExchan
         co_await wait_for_news(thread, exchange, seat->feed(), use, tail, deadline);
     if (waited == Waited::ending)
       co_return durable::answer_unavailable("this node is shutting down");
-    if (waited == Waited::peer_gone) {
+    if (waited == Waited::peer_gone || waited == Waited::expired) {
       co_await use.leave();
       co_return durable::answer_nothing_new(tail, false, cursor_for(thread, query));
     }

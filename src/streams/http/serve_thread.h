@@ -14,6 +14,7 @@
 #include "base/core/random.h"
 #include "base/core/time.h"
 #include "base/http/coding.h"
+#include "base/ports/http.h"
 #include "base/ports/timers.h"
 #include "streams/engine/stream_service.h"
 #include "streams/http/feed.h"
@@ -34,13 +35,13 @@ struct ServeOptions {
   /// within a second: it takes them for those of a proxy that holds events back.
   core::Time sse_min_duration = std::chrono::milliseconds(1'100);
   core::Time sse_heartbeat = std::chrono::seconds(15);  // An idle one says so often that it lives.
-  std::size_t max_answer = 0;                    // Of a read that does not wait; 0: up to the tail.
-  std::size_t read_chunk = 4 * 1024 * 1024;      // Read at once; live readers get no more at once.
-  std::size_t sse_chunk = 512 * 1024;            // Of one event while a reader catches up.
-  std::size_t feed_window = 256 * 1024;          // Kept of each stream that is followed.
-  std::size_t max_outgoing = 256 * 1024 * 1024;  // Answers not yet sent: beyond it they get small.
-  durable::StreamRoots roots{};                  // Below which paths streams are.
-  std::uint64_t seed = 0;                        // For what must not be guessed or alike.
+  std::size_t max_answer = 0;                  // Of a read that does not wait; 0: up to the tail.
+  std::size_t read_chunk = 4 * 1024 * 1024;    // Read at once; live readers get no more at once.
+  std::size_t sse_chunk = 512 * 1024;          // Of one event while a reader catches up.
+  std::size_t feed_window = 256 * 1024;        // Kept of each stream that is followed.
+  std::size_t feed_bytes = 128 * 1024 * 1024;  // Kept of all those streams together.
+  durable::StreamRoots roots{};                // Below which paths streams are.
+  std::uint64_t seed = 0;                      // For what must not be guessed or alike.
   /// Called on the logic thread if the service refused a good body: why the topic that the stream
   /// is a partition of takes no batch of so many bytes.
   std::function<durable::Refusal(const std::string& name, std::size_t bytes)> topic_refusal{};
@@ -54,20 +55,24 @@ struct ServeOptions {
 /// What the handlers of one network thread share. Used on that thread only.
 class ServeThread {
  public:
+  /// Outlasts the time after which the budget ends any stalled request.
+  static constexpr core::Time kRoomPatience = 2 * ports::RequestMemory::kLongStall;
+  static constexpr const char* kOverloaded =
+      "this node is overloaded: too many responses are waiting for slow clients to read them";
+
   ServeThread(StreamService& service, ports::asio::any_io_executor logic,
               ports::asio::any_io_executor network, const ports::Timers& with_clock,
               HttpMetrics& with_metrics, const ServeOptions& how, std::uint64_t seed,
-              std::size_t max_outgoing)
-      : feeds(service, logic, network, how.feed_window, max_outgoing / kFeedShare),
-        base64_feeds(service, logic, network, how.feed_window, max_outgoing / kFeedShare),
+              std::size_t feed_bytes)
+      : feeds(service, logic, network, how.feed_window, feed_bytes / 2),
+        base64_feeds(service, logic, network, how.feed_window, feed_bytes / 2),
         random(seed),
         clock(with_clock),
         metrics(with_metrics),
         options(how),
         service_(service),
         logic_(std::move(logic)),
-        is_logic_(logic_ == network),
-        max_outgoing_(max_outgoing) {}
+        is_logic_(logic_ == network) {}
 
   /// Runs `task` on the logic thread and then goes on here. If this is the logic thread, it is a
   /// plain call.
@@ -92,17 +97,26 @@ class ServeThread {
     return is_coded ? std::min(kMostCoded, options.read_chunk) : options.read_chunk;
   }
 
-  /// How large an answer may be now: `wanted`, but less when readers are slow to take theirs.
-  std::size_t allowance(std::size_t wanted) const;
+  /// Reads records for a response, and counts them in `memory`. The read is smaller than
+  /// `request.max_bytes` while the budget is short, and has no records once the request's
+  /// credential has expired. unavailable: the budget had no room within `patience`.
+  ports::Task<core::Result<stream::ReadReply>> read_for(ports::HttpExchange& exchange,
+                                                        stream::ReadRequest request,
+                                                        ports::MemoryHold& memory,
+                                                        core::Time patience = kRoomPatience);
 
-  /// Answers that wait for slow readers hold all the memory they may: no more of them.
-  bool is_full() const { return *outgoing_ > max_outgoing_; }
+  /// Waits until `memory` holds `bytes`. False: the peer is gone, or `give_up` has passed.
+  ports::Task<bool> wait_for_room(ports::HttpExchange& exchange, ports::MemoryHold& memory,
+                                  std::size_t bytes, core::Time give_up) const;
 
-  /// Counts a large body until it is sent, by a part without bytes that knows when it is dropped.
-  void charge(std::vector<core::Bytes>& body);
-  /// Counts `size` bytes for as long as the result exists. Returns null if they are too few to
-  /// count.
-  std::shared_ptr<const void> hold(std::size_t size);
+  /// Counts a body in the metrics, and makes it keep `memory` until it is sent.
+  void charge(std::vector<core::Bytes>& body, ports::MemoryHold& memory);
+
+  /// The time until the request's credential expires, or `limit` if that is shorter.
+  core::Time credential_time(const ports::HttpExchange& exchange, core::Time limit) const;
+  bool has_expired(const ports::HttpExchange& exchange) const {
+    return credential_time(exchange, core::Time::max()) == core::Time::zero();
+  }
 
   /// A place among the answers on their way that are coded as they go, each of which holds up to
   /// two megabytes. Who finds none sends as it is.
@@ -136,13 +150,10 @@ class ServeThread {
 
  private:
   static constexpr std::size_t kMostEncoders = 32;
-  static constexpr std::size_t kFeedShare = 4;  // What feeds hold beside answers: a quarter.
   std::size_t encoders_ = 0;
   StreamService& service_;
   ports::asio::any_io_executor logic_;
   bool is_logic_;
-  std::size_t max_outgoing_;
-  std::shared_ptr<std::size_t> outgoing_ = std::make_shared<std::size_t>(0);
 };
 
 }  // namespace drivers

@@ -226,7 +226,7 @@ StreamHandler::StreamHandler(StreamService& service, asio::any_io_executor logic
                              const ports::Timers& clock, HttpMetrics& metrics, ServeOptions options)
     : options_(std::move(options)), executors_(threads) {
   core::Random seeds(options_.seed);
-  const std::size_t share = options_.max_outgoing / threads.size();
+  const std::size_t share = options_.feed_bytes / threads.size();
   for (const auto& network : threads) {
     threads_.push_back(std::make_unique<ServeThread>(service, logic, network, clock, metrics,
                                                      options_, seeds.next(), share));

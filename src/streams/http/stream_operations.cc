@@ -74,6 +74,11 @@ ports::Task<core::HttpResponse> trim_stream(ServeThread& thread, std::string nam
   }
 }
 
+core::HttpResponse answer_no_memory() {
+  return durable::answer_unavailable(
+      "the server has no memory left for request bodies; retry later");
+}
+
 }  // namespace
 
 void finish(ServeThread& thread, ports::HttpExchange& exchange, core::HttpResponse response) {
@@ -119,6 +124,8 @@ ports::Task<core::HttpResponse> append_or_trim(ServeThread& thread, const RouteC
         durable::parse_append(std::move(name), request, thread.framer, thread.clock.wall_now());
   }
   if (!append) co_return durable::answer_refusal(append.error());
+  ports::MemoryHold memory(call.exchange.memory());
+  if (!memory.resize(append->batch.bytes.size())) co_return answer_no_memory();
   if (const auto tags = durable::if_match_of(request.fields)) {
     const auto facts = co_await thread.on_logic(thread.service().facts(append->name));
     if (!facts) co_return durable::answer_error(facts.error(), request.target);
@@ -156,6 +163,8 @@ ports::Task<core::HttpResponse> create_stream(ServeThread& thread, const RouteCa
   }
   const bool is_good = create->invalid_body.empty();
   const std::size_t bytes = create->content.bytes.size();
+  ports::MemoryHold memory(call.exchange.memory());
+  if (!memory.resize(bytes)) co_return answer_no_memory();
   const auto reply = co_await thread.on_logic(thread.service().create(std::move(*create)));
   if (!reply)
     co_return durable::answer_error(reply.error(), durable::placed_target(request.target));

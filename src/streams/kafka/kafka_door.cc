@@ -1,5 +1,6 @@
 #include "streams/kafka/kafka_door.h"
 
+#include <fmt/format.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -38,8 +39,10 @@ FrameReply close(const std::string& why) {
 /// One connection, and who is at its other end.
 class KafkaDoor::Guest final : public ports::FrameHandler {
  public:
-  Guest(KafkaDoor& door, std::string nonce)
-      : door_(door), nonce_(std::move(nonce)), connection_{door.listener_} {}
+  Guest(KafkaDoor& door, std::string nonce, ports::MemoryAccount memory)
+      : door_(door),
+        nonce_(std::move(nonce)),
+        connection_{.listener = door.listener_, .memory = std::move(memory)} {}
 
   Task<FrameReply> handle(core::Bytes frame, const std::string& from) override {
     if (talk_ && has_bare_words_) co_return co_await answer_bare(frame.view());
@@ -56,7 +59,11 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
     const TokenBook::TokensPtr tokens = door_.book_.tokens();
     const KafkaSender sender{who_->grants, door_.book_.refusals().lacking, who_->name,
                              tokens.get()};
-    co_return co_await door_.handler_.handle_for(&sender, connection_, std::move(frame), from);
+    const bool is_fetch = ApiKey{header.key} == ApiKey::fetch;
+    auto reply = co_await door_.handler_.handle_for(&sender, connection_, std::move(frame), from);
+    // The credential may have expired while the fetch waited.
+    if (is_fetch && must_close()) co_return closing_reply();
+    co_return reply;
   }
 
   bool must_close() override {
@@ -134,6 +141,19 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
                                     kMaxLifetimeMs);
   }
 
+  /// As in Kafka, a connection keeps its principal when it authenticates again.
+  core::Result<void> accept(const permit::Token& token) {
+    if (who_ && who_->name != token.name) {
+      return core::fail(core::Errc::invalid,
+                        fmt::format("cannot change the principal from '{}' to '{}' during "
+                                    "re-authentication; open a new connection",
+                                    who_->name, token.name));
+    }
+    who_ = token;
+    connection_.memory.set_client(token.name);
+    return {};
+  }
+
   /// What is answered. A wrong word costs a pause, and the talk is over.
   Task<core::Result<std::string>> hear(std::string_view words) {
     auto said = talk_->hear(words, door_.book_, door_.clock_.wall_now());
@@ -145,10 +165,8 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
         said = talk_->hear(words, door_.book_, door_.clock_.wall_now());
       }
     }
-    if (said) {
-      if (talk_->holder()) who_ = talk_->holder();
-      co_return said;
-    }
+    if (said && talk_->holder()) said = accept(*talk_->holder()).map([&said] { return *said; });
+    if (said) co_return said;
     talk_.reset();
     door_.book_.refusals().wrong.fetch_add(1, std::memory_order_relaxed);
     co_return said;
@@ -162,12 +180,12 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
   std::optional<permit::Token> who_;  // None: it has not proved anything yet.
 };
 
-std::unique_ptr<ports::FrameHandler> KafkaDoor::admit() {
+std::unique_ptr<ports::FrameHandler> KafkaDoor::admit(const ports::MemoryAccount& memory) {
   std::string nonce;
   const std::string number = std::to_string(guests_.fetch_add(1));
   core::append_base64(permit::keyed_digest(permit::Hash::sha256, secret_, "nonce " + number),
                       nonce);
-  return std::make_unique<Guest>(*this, std::move(nonce));
+  return std::make_unique<Guest>(*this, std::move(nonce), memory);
 }
 
 Task<FrameReply> KafkaDoor::handle(core::Bytes, const std::string&) {

@@ -25,7 +25,7 @@ class KafkaDoor final : public ports::FrameHandler {
         clock_(clock),
         secret_(std::move(secret)) {}
 
-  std::unique_ptr<ports::FrameHandler> admit() override;
+  std::unique_ptr<ports::FrameHandler> admit(const ports::MemoryAccount& memory) override;
   ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override;
   bool may_overlap(const core::Bytes& frame) const override { return handler_.may_overlap(frame); }
 

@@ -16,6 +16,24 @@ using kafka::RequestHeader;
 using ports::FrameReply;
 using ports::Task;
 
+namespace {
+
+/// Counts a decoded request and the state of its handler. Clients retry after a closed connection.
+bool hold_decoded(ports::MemoryHold& memory, const RequestHeader& header, std::size_t frame_bytes) {
+  // Per array element. A fetch also has a slot and a listener for each partition.
+  const std::size_t element_bytes = ApiKey{header.key} == ApiKey::fetch ? 640 : 256;
+  const std::size_t bytes = frame_bytes + header.elements * element_bytes;
+  const std::size_t limit = memory.account().limit_bytes();
+  if (bytes <= limit && memory.resize(bytes)) return true;
+  spdlog::warn(
+      "closing a Kafka connection: its {} request with {} array elements needs {} bytes, and all "
+      "requests together may have {} (--request-memory-bytes)",
+      header.api->name, header.elements, bytes, limit);
+  return false;
+}
+
+}  // namespace
+
 KafkaHandler::KafkaHandler(Engine& engine, KafkaService& service, GroupCoordinator& groups,
                            TransactionCoordinator& transactions, ports::asio::any_io_executor logic,
                            const KafkaOptions& options)
@@ -61,7 +79,8 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaConnec
   }
   KafkaApiMeter& meter = meters_[static_cast<std::size_t>(header.api - kafka_apis().data())];
   meter.requests.fetch_add(1, std::memory_order_relaxed);
-  const KafkaCall call{header, read->rest, sender, max_batch_, fetched_, connection};
+  ports::MemoryHold fetched(connection.memory);
+  const KafkaCall call{header, read->rest, sender, max_batch_, fetched, connection};
   const auto decoded = decode_request(call);
   if (!decoded) {
     meter.malformed.fetch_add(1, std::memory_order_relaxed);
@@ -69,6 +88,8 @@ Task<FrameReply> KafkaHandler::handle_for(const KafkaSender* sender, KafkaConnec
                  decoded.error().context);
     co_return closing_reply();
   }
+  ports::MemoryHold parsed(connection.memory);
+  if (!hold_decoded(parsed, header, frame.size())) co_return closing_reply();
   KafkaExchange& exchange = **decoded;
   if (exchange.needs_logic_thread()) {
     co_await ports::run_on(logic_, serve_on_logic(exchange, connection.listener));

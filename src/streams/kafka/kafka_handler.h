@@ -39,8 +39,6 @@ class KafkaHandler final : public ports::FrameHandler {
   const GroupAdmin& groups() const { return std::get<GroupAdmin&>(services_); }
 
  private:
-  static constexpr std::size_t kMostFetched = std::size_t{256} << 20;  // And not sent yet.
-
   ports::Task<void> serve_on_logic(KafkaExchange& exchange, KafkaListener listener);
 
   Engine& engine_;
@@ -49,18 +47,17 @@ class KafkaHandler final : public ports::FrameHandler {
   const KafkaServices services_;
   ports::asio::any_io_executor logic_;
   const std::size_t max_batch_;
-  FetchRoom fetched_{kMostFetched};
   std::vector<KafkaApiMeter> meters_;
 };
 
 /// Serves the requests of one listener without authorization.
 class OpenKafkaListener final : public ports::FrameHandler {
  public:
-  OpenKafkaListener(KafkaHandler& handler, KafkaListener listener)
-      : handler_(handler), connection_{listener} {}
+  OpenKafkaListener(KafkaHandler& handler, KafkaListener listener, ports::MemoryAccount memory = {})
+      : handler_(handler), connection_{.listener = listener, .memory = std::move(memory)} {}
 
-  std::unique_ptr<ports::FrameHandler> admit() override {
-    return std::make_unique<OpenKafkaListener>(handler_, connection_.listener);
+  std::unique_ptr<ports::FrameHandler> admit(const ports::MemoryAccount& memory) override {
+    return std::make_unique<OpenKafkaListener>(handler_, connection_.listener, memory);
   }
   ports::Task<ports::FrameReply> handle(core::Bytes frame, const std::string& from) override {
     return handler_.handle_for(nullptr, connection_, std::move(frame), from);

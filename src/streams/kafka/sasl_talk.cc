@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/permit/jwt.h"
 #include "streams/protocol/kafka/sasl.h"
 
 namespace drivers {
@@ -11,7 +12,9 @@ constexpr std::string_view kPlain = "PLAIN";
 constexpr std::string_view kScram256 = "SCRAM-SHA-256";
 constexpr std::string_view kScram512 = "SCRAM-SHA-512";
 constexpr std::string_view kOauthBearer = "OAUTHBEARER";
-constexpr const char* kWrong = "authentication failed: invalid user name or password";
+constexpr const char* kWrong =
+    "authentication failed: invalid user name or password; for the access token NAME.SECRET, the "
+    "user name is NAME and the password is SECRET";
 
 std::optional<permit::Hash> hash_of(std::string_view mechanism) {
   if (mechanism == kPlain || mechanism == kOauthBearer) return std::nullopt;
@@ -31,7 +34,7 @@ SaslTalk::SaslTalk(std::string_view mechanism, std::string nonce, std::string_vi
       scram_(hash_.value_or(permit::Hash::sha256), std::move(nonce)),
       secret_(secret) {}
 
-/// `[who it speaks for] NUL name NUL password`.
+/// `[who it speaks for] NUL name NUL password`. The password may also be a whole token.
 core::Result<std::string> SaslTalk::hear_plain(std::string_view words,
                                                const permit::Tokens& tokens) {
   const std::size_t first = words.find('\0');
@@ -42,6 +45,13 @@ core::Result<std::string> SaslTalk::hear_plain(std::string_view words,
   const permit::Claim claim{std::string(words.substr(first + 1, second - first - 1)),
                             std::string(words.substr(second + 1))};
   const permit::Token* found = permit::holder_of(tokens, claim);
+  const auto whole = found == nullptr ? permit::parse_claim(claim.secret) : std::nullopt;
+  if (whole) found = permit::holder_of(tokens, *whole);
+  if (found == nullptr && permit::has_jwt_form(claim.secret)) {
+    return core::fail(core::Errc::invalid,
+                      "authentication failed: the password looks like a JWT, which needs "
+                      "sasl.mechanism=OAUTHBEARER");
+  }
   if (found == nullptr) return core::fail(core::Errc::invalid, kWrong);
   holder_ = *found;
   return std::string();

@@ -208,7 +208,7 @@ ports::Task<void> Failover::place(std::vector<Placement> placements) {
     commands[one.of.node] = stream::PlaceStreams{.life = self_,
                                                  .of = one.of,
                                                  .streams = {},
-                                                 .at_ms = ports_.timers.wall_now(),
+                                                 .at_ms = local_.now().date_ms(),
                                                  .least_slack_ms = one.least_slack_ms};
     if (one.leaves_ttls) keep_ttls.insert(one.of.node);
   }

@@ -109,7 +109,7 @@ class Failover {
   LeaseKeeper& lease_;
   FailoverOptions options_;
   cluster::HeartbeatClock clock_;
-  cluster::ClockComparison clocks_;  // With the wall clock, by which placements are dated.
+  cluster::ClockComparison clocks_;  // With this node's wall clock.
   std::size_t fenced_ = 0;           // Nodes, as last seen.
   ports::Signal ended_;              // One of them is so since.
   std::map<core::NodeId, Effort> efforts_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/core/bytes.h"
+#include "base/ports/request_memory.h"
 #include "base/ports/task.h"
 
 namespace ports {
@@ -24,7 +25,9 @@ class FrameHandler {
   virtual ~FrameHandler() = default;
 
   /// For a new connection: who answers it and no other. Null: this one does, as it does the others.
-  virtual std::unique_ptr<FrameHandler> admit() { return nullptr; }
+  /// The connection counts its frames in `memory`, and the part of a stalled response that the
+  /// handler has not counted.
+  virtual std::unique_ptr<FrameHandler> admit(const MemoryAccount& /*memory*/) { return nullptr; }
 
   /// How many bytes the next frame may have: of somebody who is not known yet it may be few.
   virtual std::size_t longest_frame() const { return std::numeric_limits<std::size_t>::max(); }

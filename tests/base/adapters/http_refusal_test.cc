@@ -172,7 +172,7 @@ TEST_P(HttpRefusalTest, ExtensionsAsSignaturesHaveThemAreTaken) {
 // What all connections hold together is bounded, however small the pieces are.
 TEST_P(HttpRefusalTest, SmallUnfinishedBodiesCountAgainstTheBudget) {
   HttpLimits limits;
-  limits.max_buffered = 100'000;
+  limits.memory = std::make_shared<ports::RequestMemory>(100'000, [] { return core::Time(0); });
   const std::uint16_t port = listen(limits);
   const std::string piece =
       std::string(kPost) + "Content-Length: 30000\r\n\r\n" + std::string(20'000, 'x');
@@ -188,6 +188,22 @@ TEST_P(HttpRefusalTest, SmallUnfinishedBodiesCountAgainstTheBudget) {
   RawClient fourth(port);
   fourth.say(piece);
   expect_refusal(fourth.hear_response(), 503);
+}
+
+TEST_P(HttpRefusalTest, AStalledBodyGetsStatus503WhenAnotherRequestNeedsItsMemory) {
+  const auto seconds = std::make_shared<std::atomic<int>>(0);
+  HttpLimits limits;
+  limits.memory = std::make_shared<ports::RequestMemory>(
+      50'000, [seconds] { return std::chrono::seconds(++*seconds); });
+  const std::uint16_t port = listen(limits);
+  const std::string head = std::string(kPost) + "Content-Length: 30000\r\n\r\n";
+  RawClient stalled(port);
+  stalled.say(head + std::string(20'000, 'x'));
+  tests::wait_until([&] { return *seconds > 0; });
+  RawClient other(port);
+  other.say(head + std::string(30'000, 'x'));
+  EXPECT_THAT(other.hear_response(), StartsWith("HTTP/1.1 200 "));
+  expect_refusal(stalled.hear_response(), 503);
 }
 
 TEST_P(HttpRefusalTest, WhatWasHeldIsGivenBack) {

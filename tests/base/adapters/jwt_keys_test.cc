@@ -99,7 +99,24 @@ TYPED_TEST(JwtKeysTest, OnlyAPublishedKeyVerifiesAndOnlyItsOwnSignature) {
   const std::uint64_t version = issuer.keys.version();
   issuer.publish({"b"});
   EXPECT_NE(issuer.keys.version(), version);
+  EXPECT_EQ(issuer.keys.verify(jwt, "a").error().code, Errc::unavailable);
+  for (int i = 0; i < 2; ++i) issuer.publish({"b"});  // The first fetch had begun already.
   EXPECT_EQ(issuer.keys.verify(jwt, "a").error().code, Errc::not_found);
+}
+
+TEST(IssuerKeysTest, AnUnknownKeyStaysPendingWhileFetchesFail) {
+  RealIssuer issuer;
+  issuer.publish({"a"});
+  const std::string jwt = issuer.sign("new");
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_EQ(issuer.keys.verify(jwt, "new").error().code, Errc::unavailable);
+    issuer.respond(core::fail(Errc::unavailable, "429"));
+  }
+  EXPECT_EQ(issuer.keys.fetches().value().failures, 3U);
+  EXPECT_FALSE(issuer.keys.fetches().value().is_healthy);
+  issuer.publish({"a", "new"});
+  EXPECT_TRUE(issuer.keys.verify(jwt, "new"));
+  EXPECT_TRUE(issuer.keys.fetches().value().is_healthy);
 }
 
 TEST(IssuerKeysTest, AFailedMalformedOrUnchangedFetchKeepsTheKeysAndTheirVersion) {

@@ -22,7 +22,7 @@ TEST(ClockComparisonTest, ClocksAgreeOnceAllOthersHaveToldTheSameTime) {
   ClockComparison clocks(kSelf);
   clocks.look(told(0), kNow);
   EXPECT_FALSE(clocks.is_agreed()) << "node 2 never said what time it is";
-  EXPECT_EQ(clocks.apart(), "");
+  EXPECT_FALSE(clocks.differs(NodeId{2}));
   clocks.look(told(kNow), kNow + 1'000);
   EXPECT_TRUE(clocks.is_agreed());
   EXPECT_FALSE(clocks.look(told(kNow), kNow + 3'600'000));
@@ -45,7 +45,7 @@ TEST(ClockComparisonTest, AClockThatIsAheadIsNamedAtOnce) {
   clocks.look(told(kNow), kNow);
   EXPECT_TRUE(clocks.look(told(kNow + 61'000), kNow + 1'000));
   EXPECT_FALSE(clocks.is_agreed());
-  EXPECT_EQ(clocks.apart(), "2");
+  EXPECT_TRUE(clocks.differs(NodeId{2}));
   clocks.look(told(kNow + 2'000), kNow + 2'000);
   EXPECT_TRUE(clocks.is_agreed());
 }
@@ -55,23 +55,24 @@ TEST(ClockComparisonTest, OneThatIsBehindIsNamedAtItsSecondWordForTheFirstMayBeL
   clocks.look(told(kNow), kNow);
   clocks.look(told(kNow + 1'000), kNow + 60'000);
   EXPECT_FALSE(clocks.is_agreed());
-  EXPECT_EQ(clocks.apart(), "");
+  EXPECT_FALSE(clocks.differs(NodeId{2}));
   clocks.look(told(kNow + 11'000), kNow + 70'000);
-  EXPECT_EQ(clocks.apart(), "2");
+  EXPECT_TRUE(clocks.differs(NodeId{2}));
 }
 
 TEST(ClockComparisonTest, TheFirstWordOfANodeThatJoinedCounts) {
   ClockComparison clocks(kSelf);
   clocks.look(told(0), kNow);
   clocks.look(told(kNow - 60'000), kNow + 1'000);
-  EXPECT_EQ(clocks.apart(), "2");
+  EXPECT_TRUE(clocks.differs(NodeId{2}));
 }
 
 TEST(ClockComparisonTest, WhatWasToldBeforeTheFirstLookIsOldOrFromTheFuture) {
   ClockComparison clocks(kSelf);
   clocks.look(told(kNow - 86'400'000, kNow + 86'400'000), kNow);
   EXPECT_FALSE(clocks.is_agreed());
-  EXPECT_EQ(clocks.apart(), "3");
+  EXPECT_FALSE(clocks.differs(NodeId{2}));
+  EXPECT_TRUE(clocks.differs(NodeId{3}));
 }
 
 TEST(ClockComparisonTest, WhoIsFencedHasNoSay) {

@@ -34,6 +34,14 @@ const Router<boost::asio::io_context>& router() {
       {.title = "Test", .syntax = http::PathSyntax::lenient},
       {{"Test",
         {{http::kPut, "/echo/{name}", http::kAdmin, 7, echo, "Echoes."},
+         {http::kPut, "/plain/{name}", http::kAdmin, 99, echo, "Has no preview."},
+         {http::kPut,
+          "/preview/{name}",
+          http::kAdmin,
+          99,
+          echo,
+          "Has one.",
+          {.request = "{dry_run?:bool}"}},
          {http::kRead, "/full", http::kPublic, http::kNoBody, disk_full, "Fails."},
          {http::kPost,
           "/full",
@@ -95,6 +103,18 @@ TEST(RouterTest, EverySpellingOfAPathNeedsTheGrantOfItsRow) {
   EXPECT_EQ(table.needs(request(HttpMethod::put, "//%65cho/a/")).at(0).right, permit::Right::admin);
   EXPECT_EQ(table.needs(request(HttpMethod::get, "/other")).at(0).right, permit::Right::view);
   EXPECT_TRUE(table.needs(request(HttpMethod::head, "/full")).empty());
+}
+
+TEST(RouterTest, ADryRunThatTheHandlerWouldIgnoreIsRefused) {
+  for (const char* body :
+       {R"({"dry_run":true})", R"({"dryRun":1})", R"({"\u0064ry_run":"true"})"}) {
+    EXPECT_EQ(call(HttpMethod::put, "/plain/a", body).status, 400U) << body;
+    EXPECT_EQ(call(HttpMethod::post, "/full", body).status, 400U) << body;
+  }
+  EXPECT_EQ(call(HttpMethod::put, "/plain/a", R"({"dry_run":false})").status, 200U);
+  EXPECT_EQ(call(HttpMethod::put, "/preview/a", R"({"dry_run":true})").status, 200U);
+  EXPECT_EQ(call(HttpMethod::put, "/preview/a?dry_run=true", "{}").status, 400U);
+  EXPECT_EQ(call(HttpMethod::post, "/full?dry-run").status, 400U);
 }
 
 }  // namespace router_test

@@ -30,7 +30,8 @@ TEST(JwtTest, TheClaimsBecomeATokenWhoseNameNoStoredTokenCanHave) {
 
 TEST(JwtTest, RequiredClaimsMustBePresentAndValid) {
   for (const std::string name : {"iss", "aud", "exp", "grants"}) {
-    EXPECT_EQ(refusal("{\"" + name + "\":null}"), "the JWT's '" + name + "' is required");
+    EXPECT_THAT(refusal("{\"" + name + "\":null}"),
+                HasSubstr("the JWT's '" + name + "' is required"));
     for (const char* value : {"true", "[]", "[1]", R"({"a":"us"})", R"("a\nb")", "-1", "1e300"}) {
       EXPECT_THAT(refusal("{\"" + name + "\":" + value + "}"), HasSubstr("'" + name + "' must be"))
           << value;
@@ -60,6 +61,11 @@ TEST(JwtTest, GrantsStayWithinThePrefixesOfTheIssuer) {
   }
 }
 
+TEST(JwtTest, SeveralGrantsInOneStringAreRefusedButANameMayHaveASpace) {
+  EXPECT_THAT(refusal(R"({"grants":"read:chat/a append:chat/a"})"), HasSubstr("as an array"));
+  EXPECT_EQ(refusal(R"({"grants":"read:chat/a b"})"), "accepted");
+}
+
 TEST(JwtTest, OnlyPublicKeyAlgorithmsWithoutExtensionsAreAccepted) {
   for (const char* header : {R"({"alg":"none"})", R"({"alg":"HS256"})", R"({"alg":null})"}) {
     EXPECT_THAT(refusal("{}", header), HasSubstr("must be one of RS256"));
@@ -75,7 +81,7 @@ TEST(JwtTest, MalformedOrLongTextIsRefused) {
   EXPECT_FALSE(read_jwt(jwt + ".a"));
   jwt.resize(kMaxJwtBytes, 'a');
   EXPECT_TRUE(read_jwt(jwt));
-  EXPECT_THAT(read_jwt(jwt + "a").error().context, HasSubstr("8193 bytes"));
+  EXPECT_THAT(read_jwt(jwt + "a").error().context, HasSubstr("32769 bytes"));
 }
 
 TEST(JwtTest, OnlyAReadOnlyJwtIsAllowedInAUrl) {

@@ -1,11 +1,11 @@
 """A cluster recovers after wrong wall clocks are corrected. docs/internals/wall-clock.md"""
 import os
 
-import pytest
+from faults.wall_clock import DAY_SEC, WallClock
 
-from conftest import ROOT, SANITIZED, wait_for
+from conftest import wait_for
 from container_cluster import PATIENCE_SEC, ContainerCluster
-from docker_host import docker_network, run  # noqa: F401
+from docker_host import docker_network  # noqa: F401
 
 RECOVERY_SEC = 60
 
@@ -23,21 +23,19 @@ def identity_files(nodes, name):
     return {(node.dir / "data/identity" / name).read_text() for node in nodes}
 
 
-@pytest.mark.skipif(SANITIZED, reason="a sanitizer's library must be loaded first")
 def test_certificates_and_cas_from_wrong_clocks_lock_no_node_out(docker_network, tmp_path):
-    library, offset = tmp_path / "clock_shim.so", tmp_path / "offset"
-    run("g++", "-x", "c", "-shared", "-fPIC", "-o", library, ROOT / "tests/base/scenario/faults/clock_shim.c")
+    clock = WallClock(tmp_path)
     cluster = ContainerCluster(docker_network, tmp_path / "shared", learners="c")
     nodes = list(cluster.nodes.values())
     for node in nodes:
-        node.env = os.environ | {"LD_PRELOAD": str(library), "CLOCK_SHIM_OFFSET": str(offset)}
+        node.env = os.environ | clock.env
     restart(nodes)
 
     for days in (100, -4000):  # A CA is valid for 3653 days.
         certificates, ca = identity_files(nodes, "node.crt"), identity_files(nodes, "authority.crt")
-        offset.symlink_to(str(days * 86400))
+        clock.shift(days * DAY_SEC)
         wait_for("certificates with wrong dates", lambda old=certificates: not old & identity_files(nodes, "node.crt"), PATIENCE_SEC)
         cluster.first.run("node", "rotate-keys", "--api", cluster.first.url)
         assert not ca & identity_files(nodes, "authority.crt")
-        offset.unlink()
+        clock.shift(0)
         restart(nodes)

@@ -154,7 +154,7 @@ TEST_F(FrameServerTest, FramesOfAnySizeComeAndGoWholeThroughTls) {
 
 TEST_F(FrameServerTest, AFrameCountsWhileItComesIn) {
   FrameLimits limits;
-  limits.max_buffered = std::size_t{30} << 20;
+  limits.memory = std::make_shared<ports::RequestMemory>(30 << 20, [] { return core::Time(0); });
   FrameServer small(std::vector<asio::any_io_executor>{io.get_executor()});
   const auto port = small.listen("127.0.0.1", 0, limits);
   ASSERT_TRUE(port);
@@ -163,9 +163,7 @@ TEST_F(FrameServerTest, AFrameCountsWhileItComesIn) {
   const std::string most = framed(pattern(std::size_t{25} << 20)).substr(0, std::size_t{20} << 20);
   ASSERT_TRUE(slow.say(most));  // More than the system keeps: most of it was read.
   support::RawClient late(*port);
-  std::string head(4, '\0');
-  core::store_be(head.data(), std::int32_t{20} << 20);
-  ASSERT_TRUE(late.say(head));
+  (void)late.say(most);
   EXPECT_EQ(late.hear_all(), "");  // It is cut, and not waited for.
   EXPECT_EQ(small.stats().cut, 1u);
   small.stop();

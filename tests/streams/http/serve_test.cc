@@ -145,27 +145,25 @@ TEST(ServeTest, AFailureOfTheNodeBecomesAStatus) {
   EXPECT_THAT(node.call("GET", kPath + "?offset=-1&live=long-poll"), StartsWith("HTTP/1.1 500 "));
 }
 
-TEST(ServeTest, ReadersThatDoNotReadCannotHoldAllMemory) {
-  ServeOptions options;
-  options.max_outgoing = 2'000'000;  // A million for each network thread.
-  HttpNode node(options);
+TEST(ServeTest, AReaderThatDoesNotReadLosesItsMemoryToAnother) {
+  const auto memory = adapters::make_request_memory(10'000'000);
+  HttpNode node({}, memory);
   node.call("PUT", kPath, kText, std::string(9'000'000, 'x'));  // More than a socket holds.
-  std::vector<std::unique_ptr<RawClient>> stalled;
-  for (int i = 0; i < 2; ++i) {  // One on each thread.
-    stalled.push_back(std::make_unique<RawClient>(node.port));
-    stalled.back()->say(HttpNode::request("GET", kPath));
-    stalled.back()->hear_until("\r\n\r\n");
+  for (const std::string query : {"", "?offset=-1&live=sse", "?offset=-1&live=long-poll"}) {
+    const std::uint64_t ended = memory->stats().ended;
+    RawClient stalled(node.port);
+    stalled.say(HttpNode::request("GET", kPath + query));
+    stalled.hear_until("\r\n\r\n");
+    EXPECT_THAT(node.call("GET", kPath), StartsWith("HTTP/1.1 200 "));
+    EXPECT_EQ(memory->stats().ended, ended + 1);
+    EXPECT_LT(stalled.hear_all().size(), 9'000'000U);
+    tests::wait_until([&] { return memory->stats().held_bytes == 0; });
   }
-  EXPECT_THAT(node.call("GET", kPath), StartsWith("HTTP/1.1 503 "));
-  EXPECT_THAT(node.call("GET", kPath + "?offset=-1&live=sse"), StartsWith("HTTP/1.1 503 "));
-  stalled.clear();
-  tests::wait_until([&] { return node.call("GET", kPath).starts_with("HTTP/1.1 200 "); });
 }
 
 TEST(ServeTest, ReadsThatWaitForTheStoreTogetherCannotHoldAllMemory) {
-  ServeOptions options;
-  options.max_outgoing = 2'000'000;
-  HttpNode node(options);
+  HttpNode node({},
+                std::make_shared<ports::RequestMemory>(20'000'000, [] { return core::Time(0); }));
   node.call("PUT", kPath, kText, std::string(9'000'000, 'x'));
   std::vector<std::unique_ptr<RawClient>> clients(8);
   const auto stalled = std::span(clients).first(6);
@@ -184,7 +182,7 @@ TEST(ServeTest, ReadsThatWaitForTheStoreTogetherCannotHoldAllMemory) {
   int served = 0;
   for (auto& client : stalled)
     served += client->hear_until("\r\n\r\n").starts_with("HTTP/1.1 200 ");
-  EXPECT_EQ(served, 2) << "one on each network thread";
+  EXPECT_EQ(served, 2) << "the others get status 503";
 }
 
 TEST(ServeTest, ALongPollEndsWithTheNextAppend) {

@@ -39,7 +39,7 @@ bool is_denied(const kafka::Api& api, const std::vector<permit::Grant>& grants) 
   const std::string body = sample_body(header);
   std::atomic<std::uint64_t> refusals{0};
   const KafkaSender sender{grants, refusals};
-  FetchRoom fetched(1000);
+  ports::MemoryHold fetched;
   KafkaConnection connection;
   const KafkaCall call{header, body, &sender, 1000, fetched, connection};
   const auto exchange = decode_request(call);
@@ -94,7 +94,7 @@ TEST(ApiTableTest, EachApiNeedsItsGrant) {
 }
 
 TEST(ApiTableTest, AnEmptyBodyIsMalformed) {
-  FetchRoom fetched(1000);
+  ports::MemoryHold fetched;
   for (const kafka::Api& api : kafka_apis()) {
     if (!needs_token(api)) continue;
     const auto header = header_of(api, api.newest);

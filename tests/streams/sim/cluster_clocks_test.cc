@@ -68,5 +68,25 @@ TEST_F(ClusterClocksTest, AnothersClockConfirmsOneThatNobodyHeardOfForLong) {
   EXPECT_FALSE(said("do not agree"));
 }
 
+TEST_F(ClusterClocksTest, ANodeWhoseClockIsAheadTrimsNothingThatIsGivenToIt) {
+  start(kFirst);
+  stream::CreateRequest request;
+  request.name = "/a";
+  request.config.content_type = "text/plain";
+  request.retention.max_age_ms = 3'600'000;
+  ASSERT_TRUE(world.run(kClient, node(kFirst).create(request)));
+  ASSERT_TRUE(client(kFirst).append("/a", "kept"));
+  world.run_for(seconds(2));
+  set_clock(kSecond, 30 * kDay);
+  start(kSecond);
+  transfer("/a", kFirst, kSecond);
+  world.run_for(seconds(30));
+  EXPECT_EQ(client(kSecond).text("/a"), "kept");
+  EXPECT_EQ(node(kSecond).engine()->status().retention_warnings().size(), 1U);
+  node(kFirst).crash();
+  world.run_for(seconds(30));
+  EXPECT_EQ(client(kSecond).text("/a"), "kept") << "the node that left may have been right";
+}
+
 }  // namespace
 }  // namespace sim

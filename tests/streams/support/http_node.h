@@ -23,11 +23,13 @@ namespace support {
 /// The HTTP side of a node over the service in memory, on a port of its own.
 class HttpNode {
  public:
-  explicit HttpNode(drivers::ServeOptions options = {})
+  explicit HttpNode(drivers::ServeOptions options = {},
+                    std::shared_ptr<ports::RequestMemory> memory = nullptr)
       : service(clock_),
         handler(service, logic_.get_executor(), server_->executors(), clock_, metrics, options),
         port(server_
-                 ->listen("127.0.0.1", 0, handler, limits(), std::string(durable::common_headers()))
+                 ->listen("127.0.0.1", 0, handler, limits(std::move(memory)),
+                          std::string(durable::common_headers()))
                  .value()),
         thread_([this] { logic_.run(); }) {}
 
@@ -67,8 +69,9 @@ class HttpNode {
   }
 
  private:
-  static adapters::HttpLimits limits() {
+  static adapters::HttpLimits limits(std::shared_ptr<ports::RequestMemory> memory) {
     adapters::HttpLimits limits;
+    limits.memory = std::move(memory);
     limits.max_body = 50'000'000;
     limits.head_timeout = std::chrono::milliseconds(500);
     return limits;

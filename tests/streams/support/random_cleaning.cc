@@ -38,12 +38,13 @@ stream::Command random_clean_extents(core::Random& random, const stream::View& v
 stream::Command random_finish(core::Random& random, const stream::View& view, core::Life life,
                               core::StreamId id) {
   const auto now = static_cast<core::WallMs>(random.below(100'000));
-  const auto plan = stream::plan_cleaning(view, id, now);
+  const auto plan = stream::plan_cleaning(view, id, core::PlausibleTime::exact(now));
   if (!plan) return stream::FinishCleaning{.life = life, .stream = id};
   const stream::PassResult result{.end = plan->end + (random.chance(10) ? 1 : 0),
                                   .bytes = random.below(100),
                                   .is_partial = random.chance(20)};
-  stream::FinishCleaning command = stream::finish_cleaning(*plan, result, now);
+  stream::FinishCleaning command =
+      stream::finish_cleaning(*plan, result, core::PlausibleTime::exact(now));
   command.life = life;
   command.revision += random.chance(10) ? 1 : 0;
   return command;

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
 
@@ -13,6 +14,7 @@ namespace {
 
 namespace asio = boost::asio;
 constexpr std::uint64_t kSpared = 64 * 1024;
+constexpr std::size_t kBodyProgress = 256 * 1024;  // A body that grows by less is stalled.
 constexpr std::size_t kKeep = 1024;  // Larger buffers are given back between requests.
 constexpr core::Time kLingerForBody = std::chrono::seconds(60);
 constexpr core::Time kLingerAway = std::chrono::seconds(1);  // Each of these holds a descriptor.
@@ -53,6 +55,7 @@ Connection::~Connection() {
 
 ports::Task<void> Connection::run(std::shared_ptr<Connection> self) {
   Connection& c = *self;
+  c.open_account();
   bool is_understood = true;
   if (c.speaks_tls()) is_understood = co_await c.shake_hands();
   if (!is_understood) {
@@ -65,6 +68,25 @@ ports::Task<void> Connection::run(std::shared_ptr<Connection> self) {
   }
   if (c.lingers_ && !c.broken_) co_await c.linger(c.turned_away_ ? kLingerAway : c.linger_);
   c.cut();
+}
+
+void Connection::open_account() {
+  asio::ip::tcp::endpoint peer;
+  auto size = static_cast<socklen_t>(peer.capacity());
+  (void)::getpeername(socket_.native_handle(), peer.data(), &size);
+  auto end = [io = &thread_.io, weak = weak_from_this()] {
+    asio::post(*io, [weak] {
+      if (const auto self = weak.lock()) self->give_up_memory();
+    });
+  };
+  request_memory_ = ports::MemoryHold(
+      ports::MemoryAccount(listener_.limits.memory, peer.address().to_string(), std::move(end)));
+}
+
+/// A request that is still arriving gets status 503 from next_request().
+void Connection::give_up_memory() {
+  if (idle_ || !parser_ || parser_->done()) return cut();
+  cancel_waits();
 }
 
 ports::Task<void> Connection::serve() {
@@ -139,12 +161,18 @@ ports::Task<bool> Connection::next_request() {
   }
   unsigned status = 0;
   std::string reason;
+  std::optional<ports::MemoryStall> stall;
+  std::size_t stalled_at = 0;  // The size of the body.
   while ((status = read_failure(reason)) == 0 && !parser_->done()) {
     if (parser_->head_done() && !continued_) {
       const bool goes_on = co_await welcome_body();
       if (!goes_on) co_return false;
     }
     set_read_deadline();
+    if (stalled_at == 0 || request_.body.size() >= stalled_at + kBodyProgress) {
+      stall.emplace(request_memory_.account());
+      stalled_at = request_memory_.account().held_bytes() > 0 ? request_.body.size() : 0;
+    }
     if (!has_unread()) co_await socket_.wait(PolledSocket::Wait::read);
     if (broken_) co_return false;
     if (expired_ && idle_) co_return false;
@@ -155,6 +183,9 @@ ports::Task<bool> Connection::next_request() {
   }
   thread_.deadlines.clear(*this);
   if (status != 0) {
+    request_.body = std::string();
+    request_.body.shrink_to_fit();
+    request_memory_.release();
     refuse(status, reason);
     co_await send_answer();
     co_return false;
@@ -278,15 +309,14 @@ void Connection::parse(std::string_view bytes) {
   if (pending_.capacity() > kKeep) pending_.shrink_to_fit();
 }
 
-/// Counts what this connection has received and holds. True: it grew, and all together are more
-/// than this server holds. A request whose head came whole and has no body grows nothing.
+/// Counts what this connection has received and holds. True: the budget has no room for that, or
+/// has ended the request.
 bool Connection::over_budget() {
   const std::string& body = request_.body;
   // A buffer is larger than what is in it: up to twice.
   const std::size_t held = body.capacity() > kKeep ? body.capacity() : body.size();
-  const std::uint64_t before = charged_;
   charge(held + pending_.size());
-  return charged_ > before && shared_.buffered > listener_.limits.max_buffered;
+  return !request_memory_.resize(charged_) || request_memory_.account().is_ended();
 }
 
 void Connection::charge(std::uint64_t bytes) {
@@ -313,6 +343,7 @@ void Connection::reset_exchange() {
   answer_ = Answer::none;
   response_ = {};
   charge(0);
+  request_memory_.release();
   request_.fields.clear();
   request_.target.clear();
   request_.body.clear();
@@ -330,6 +361,7 @@ ports::Task<ports::HttpWake> Connection::wait(core::Time timeout) {
     if (!wake_timer_) wake_timer_.emplace(thread_.io);
     wake_timer_->expires_after(timeout);
     waiting_ = true;
+    const ports::MemoryStall stall(request_memory_.account());
     co_await wake_timer_->async_wait(kAwait);
     waiting_ = false;
   }

@@ -52,6 +52,7 @@ class Connection final : public ports::HttpExchange,
   void abort() override;
   ports::Task<ports::HttpWake> wait(core::Time timeout) override;
   void wake() override;
+  ports::MemoryAccount memory() const override { return request_memory_.account(); }
 
  private:
   enum class Answer : std::uint8_t { none, whole, streamed, upgraded };
@@ -78,6 +79,8 @@ class Connection final : public ports::HttpExchange,
   bool begin_request(std::string_view bytes);
   Io receive();
   void parse(std::string_view bytes);
+  void open_account();
+  void give_up_memory();
   bool over_budget();
   void charge(std::uint64_t bytes);
   void stop_leaving();
@@ -118,6 +121,7 @@ class Connection final : public ports::HttpExchange,
   std::string pending_;        // Received, not yet parsed: a part of a head, or what follows.
   std::size_t parsed_ = 0;     // Bytes of pending_ that are done with.
   std::uint64_t charged_ = 0;  // Our share of shared_.buffered.
+  ports::MemoryHold request_memory_;
   Deadlines::Clock::time_point began_{};
   bool continued_ = false;  // 100 Continue was sent.
 

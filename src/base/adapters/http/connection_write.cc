@@ -116,7 +116,10 @@ ports::Task<bool> Connection::send_all() {
   const auto began = Deadlines::Clock::now();
   bool waited = false;
   Io io = send_some();
+  ports::MemoryHold unsent(request_memory_.account());
+  if (io == Io::again && !unsent.cover(core::total_size(parts_))) cut();
   while (io == Io::again && !broken_ && !expired_) {
+    const ports::MemoryStall stall(unsent.account());
     const HttpLimits& limits = listener_.limits;
     const std::chrono::seconds earned(sent_ / limits.min_rate);
     const auto now = Deadlines::Clock::now();

@@ -223,6 +223,7 @@ core::Result<std::uint16_t> HttpServer::listen(const std::string& host, std::uin
   if (error) return refused(error);
   const tcp::endpoint endpoint = *found.begin();
 
+  if (!limits.memory) limits.memory = make_request_memory(kDefaultRequestMemoryBytes);
   auto listener = std::make_shared<HttpListener>(handler, limits, std::move(own_headers),
                                                  certificate, local, state_->threads.size());
   auto listening = std::make_unique<Listening>(io, listener);
@@ -274,6 +275,13 @@ ports::Task<bool> HttpServer::drain(core::Time timeout) {
     });
   }
   co_return false;
+}
+
+std::shared_ptr<ports::RequestMemory> make_request_memory(std::size_t limit_bytes) {
+  return std::make_shared<ports::RequestMemory>(limit_bytes, [] {
+    const auto now = std::chrono::steady_clock::now().time_since_epoch();
+    return std::chrono::duration_cast<core::Time>(now);
+  });
 }
 
 }  // namespace adapters

@@ -16,12 +16,17 @@ namespace adapters {
 
 class CertificateFiles;
 
+inline constexpr std::size_t kDefaultRequestMemoryBytes = std::size_t{512} << 20;
+
+/// A budget that uses the system's monotonic clock.
+std::shared_ptr<ports::RequestMemory> make_request_memory(std::size_t limit_bytes);
+
 /// What one listener allows its clients. Each bound closes a way to hold this server's memory or
 /// connections for nothing.
 struct HttpLimits {
   std::uint32_t max_head = 16 * 1024;
   std::uint64_t max_body = 10 * 1024 * 1024;
-  std::uint64_t max_buffered = 512 * 1024 * 1024;       // Requests of all connections: 503.
+  std::shared_ptr<ports::RequestMemory> memory{};       // Null: the listener has a default budget.
   std::size_t max_connections = 60'000;                 // Idle ones end for new ones; then 503.
   core::Time idle_timeout = std::chrono::seconds(75);   // Between requests.
   core::Time head_timeout = std::chrono::seconds(10);   // From a head's first byte to its last.

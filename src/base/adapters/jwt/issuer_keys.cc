@@ -14,6 +14,7 @@ namespace adapters {
 namespace {
 
 constexpr std::uint64_t kMaxJwksBytes = 1 << 20;  // Enough for every key with a certificate chain.
+constexpr std::size_t kMaxUnknownJwts = 100'000;  // A forgotten one only waits for another fetch.
 constexpr core::Time kJwksTimeout = std::chrono::seconds(10);
 
 core::Result<std::string> fetch_jwks(CurlRequest request, const std::atomic<bool>& cancel) {
@@ -95,12 +96,35 @@ core::Result<void> IssuerKeys::verify(std::string_view jwt, std::string_view key
     return core::fail(core::Errc::unavailable,
                       "this node has not yet fetched the keys of the JWT's issuer; retry shortly");
   }
+  if (!has_refreshed_for(jwt)) {
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("this node does not know the JWT's key (kid '{:.80}'), and is "
+                                  "fetching the keys of its issuer; retry shortly",
+                                  key_id));
+  }
+  // The fetch may have ended after the keys were compared.
   lock.lock();
-  is_refresh_wanted_ = true;
-  changed_.notify_all();
+  const bool are_keys_current = keys_ == keys;
+  lock.unlock();
+  if (!are_keys_current) return verify(jwt, key_id);
   return core::fail(
       core::Errc::not_found,
       fmt::format("no key at the issuer's jwks_url matches the JWT (kid '{:.80}')", key_id));
+}
+
+/// Asks for a refresh. Returns whether one has succeeded that began after this JWT first came.
+bool IssuerKeys::has_refreshed_for(std::string_view jwt) {
+  const std::scoped_lock lock(mutex_);
+  is_refresh_wanted_ = true;
+  changed_.notify_all();
+  if (unknown_.size() >= kMaxUnknownJwts) unknown_.clear();
+  const auto first = unknown_.try_emplace(std::hash<std::string_view>()(jwt), begun_fetches_).first;
+  return last_success_ > first->second;
+}
+
+std::optional<ports::JwtKeys::Fetches> IssuerKeys::fetches() const {
+  if (!thread_.joinable()) return std::nullopt;
+  return Fetches{failures_.load(), is_healthy_.load()};
 }
 
 core::Result<void> IssuerKeys::refresh(const JwksSource& source) {
@@ -119,20 +143,26 @@ core::Result<void> IssuerKeys::refresh(const JwksSource& source) {
 void IssuerKeys::keep_refreshing(const JwksSource& source) {
   std::string logged_problem;
   while (!is_stopping_) {
+    std::unique_lock lock(mutex_);
+    begun_fetches_ += 1;
+    is_refresh_wanted_ = false;
+    lock.unlock();
     const auto refreshed = refresh(source);
+    is_healthy_ = refreshed.has_value();
+    failures_ += refreshed ? 0 : 1;
     const std::string problem = refreshed ? "" : refreshed.error().context;
     if (!refreshed && problem != logged_problem && !is_stopping_) {
       spdlog::warn("access: cannot fetch JWT keys from {}: {}; {}retrying", source.url, problem,
                    version() > 0 ? "keeping the previous keys and " : "");
     }
     logged_problem = problem;
-    std::unique_lock lock(mutex_);
+    lock.lock();
+    if (refreshed) last_success_ = begun_fetches_;
     changed_.wait_for(lock, source.min_interval, [this] { return is_stopping_.load(); });
     if (refreshed) {
       changed_.wait_for(lock, source.refresh_interval - source.min_interval,
                         [this] { return is_stopping_ || is_refresh_wanted_; });
     }
-    is_refresh_wanted_ = false;
   }
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -44,8 +45,10 @@ class IssuerKeys final : public ports::JwtKeys {
 
   core::Result<void> verify(std::string_view jwt, std::string_view key_id) override;
   std::uint64_t version() const override { return version_.load(); }
+  std::optional<Fetches> fetches() const override;
 
  private:
+  bool has_refreshed_for(std::string_view jwt);
   core::Result<void> refresh(const JwksSource& source);
   void keep_refreshing(const JwksSource& source);
 
@@ -53,9 +56,15 @@ class IssuerKeys final : public ports::JwtKeys {
   std::string document_;  // The last valid one. Only the thread uses it.
   std::atomic<std::uint64_t> version_{0};
   std::atomic<bool> is_stopping_{false};
-  std::mutex mutex_;                                       // Guards the next three members.
+  std::mutex mutex_;                                       // Guards the next five members.
   std::shared_ptr<const std::vector<JwtPublicKey>> keys_;  // Configured and fetched.
   bool is_refresh_wanted_ = false;
+  std::uint64_t begun_fetches_ = 0;
+  std::uint64_t last_success_ = 0;  // The number of that fetch.
+  /// For the hash of each JWT with an unknown key, the fetches that had begun when it first came.
+  std::map<std::size_t, std::uint64_t> unknown_;
+  std::atomic<std::uint64_t> failures_{0};
+  std::atomic<bool> is_healthy_{false};
   std::condition_variable changed_;
   std::thread thread_;  // Runs only if there is a source.
 };

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <openssl/core_names.h>
 #include <openssl/err.h>
+#include <openssl/evp.h>
 #include <openssl/pem.h>
 
 #include <algorithm>
@@ -20,9 +21,9 @@ constexpr std::size_t kMaxRsaBits = 8192;  // Bounds the time to verify a forged
 constexpr std::size_t kMaxJwksKeys = 32;   // A JWT without `kid` is checked against each.
 
 tl::unexpected<core::Error> unsupported_jwt_key() {
-  return core::fail(
-      core::Errc::invalid,
-      "unsupported key type; use RSA with 2048 to 8192 bits, or EC on P-256, P-384 or P-521");
+  return core::fail(core::Errc::invalid,
+                    "unsupported key type; use RSA with 2048 to 8192 bits, EC on P-256, P-384 or "
+                    "P-521, Ed25519 or Ed448");
 }
 
 /// Returns a number of the key as a JWK field, padded with zeros to `min_bytes`.
@@ -54,25 +55,76 @@ nlohmann::json jwk_of(const EVP_PKEY& key) {
           {"y", jwk_number(key, OSSL_PKEY_PARAM_EC_PUB_Y, (bits + 7) / 8)}};
 }
 
+std::string jwk_text(const nlohmann::json& jwk, const char* name) {
+  const auto found = jwk.find(name);
+  return found != jwk.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+const unsigned char* octets_of(std::string_view bytes) {
+  return reinterpret_cast<const unsigned char*>(bytes.data());
+}
+
+/// RFC 8037.
+bool has_eddsa_signature(EVP_PKEY& key, std::string_view jwt) {
+  const std::size_t last_dot = jwt.rfind('.');
+  if (last_dot == std::string_view::npos) return false;
+  const auto signature = core::decode_unpadded_base64url(jwt.substr(last_dot + 1));
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(),
+                                                                        EVP_MD_CTX_free);
+  return signature && context &&
+         EVP_DigestVerifyInit(context.get(), nullptr, nullptr, nullptr, &key) == 1 &&
+         EVP_DigestVerify(context.get(), octets_of(*signature), signature->size(), octets_of(jwt),
+                          last_dot) == 1;
+}
+
+bool has_jose_signature(const cjose_jwk_t& key, std::string_view jwt) {
+  const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> signature(
+      cjose_jws_import(jwt.data(), jwt.size(), nullptr), cjose_jws_release);
+  return signature && cjose_jws_verify(signature.get(), &key, nullptr);
+}
+
 }  // namespace
 
-core::Result<JwtPublicKey> JwtPublicKey::from_jwk(const std::string& json) {
+core::Result<JwtPublicKey> JwtPublicKey::from_edwards_jwk(const nlohmann::json& jwk) {
+  const std::string curve = jwk_text(jwk, "crv");
+  const auto point = core::decode_unpadded_base64url(jwk_text(jwk, "x"));
+  if (!point || (curve != "Ed25519" && curve != "Ed448")) return unsupported_jwt_key();
+  const int type = curve == "Ed448" ? EVP_PKEY_ED448 : EVP_PKEY_ED25519;
+  EVP_PKEY* imported = EVP_PKEY_new_raw_public_key(type, nullptr, octets_of(*point), point->size());
+  ERR_clear_error();
+  if (imported == nullptr) return unsupported_jwt_key();
+  JwtPublicKey key;
+  key.edwards_key_.reset(imported, EVP_PKEY_free);
+  key.id_ = jwk_text(jwk, "kid");
+  return key;
+}
+
+core::Result<JwtPublicKey> JwtPublicKey::from_jwk(const nlohmann::json& jwk) {
+  if (jwk_text(jwk, "kty") == "OKP") return from_edwards_jwk(jwk);
+  const std::string json = jwk.dump();
   cjose_jwk_t* imported = cjose_jwk_import(json.data(), json.size(), nullptr);
   ERR_clear_error();
   if (imported == nullptr) return unsupported_jwt_key();
-  const std::shared_ptr<cjose_jwk_t> key(imported, cjose_jwk_release);
+  JwtPublicKey key;
+  key.key_.reset(imported, cjose_jwk_release);
+  key.id_ = jwk_text(jwk, "kid");
   const cjose_jwk_kty_t type = cjose_jwk_get_kty(imported, nullptr);
   const std::size_t bits = cjose_jwk_get_keysize(imported, nullptr);
   const bool is_valid_rsa = type == CJOSE_JWK_KTY_RSA && bits >= kMinRsaBits && bits <= kMaxRsaBits;
   if (!is_valid_rsa && type != CJOSE_JWK_KTY_EC) return unsupported_jwt_key();
-  return JwtPublicKey(key);
+  return key;
 }
 
 core::Result<JwtPublicKey> JwtPublicKey::from_pem(std::string_view pem) {
   const OpensslPtr<BIO> input(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
-  const OpensslPtr<EVP_PKEY> key(PEM_read_bio_PUBKEY(input.get(), nullptr, no_password, nullptr));
+  OpensslPtr<EVP_PKEY> key(PEM_read_bio_PUBKEY(input.get(), nullptr, no_password, nullptr));
   ERR_clear_error();
-  if (key) return from_jwk(jwk_of(*key).dump());
+  if (key && (EVP_PKEY_is_a(key.get(), "ED25519") == 1 || EVP_PKEY_is_a(key.get(), "ED448") == 1)) {
+    JwtPublicKey edwards;
+    edwards.edwards_key_ = std::move(key);
+    return edwards;
+  }
+  if (key) return from_jwk(jwk_of(*key));
   return core::fail(
       core::Errc::invalid,
       "the file has no PEM public key; create one with `openssl pkey -in PRIVATE_KEY -pubout`");
@@ -89,20 +141,14 @@ core::Result<std::vector<JwtPublicKey>> JwtPublicKey::from_jwks(std::string_view
   std::vector<JwtPublicKey> keys;
   for (const nlohmann::json& entry : *list) {
     if (!entry.is_object() || (entry.contains("use") && entry["use"] != "sig")) continue;
-    if (auto key = from_jwk(entry.dump())) keys.push_back(std::move(*key));
+    if (auto key = from_jwk(entry)) keys.push_back(std::move(*key));
   }
   return keys;
 }
 
-std::string_view JwtPublicKey::id() const {
-  const char* id = cjose_jwk_get_kid(key_.get(), nullptr);
-  return id == nullptr ? "" : id;
-}
-
 bool JwtPublicKey::has_signed(std::string_view jwt) const {
-  const std::unique_ptr<cjose_jws_t, decltype(&cjose_jws_release)> signature(
-      cjose_jws_import(jwt.data(), jwt.size(), nullptr), cjose_jws_release);
-  const bool is_valid = signature && cjose_jws_verify(signature.get(), key_.get(), nullptr);
+  const bool is_valid =
+      edwards_key_ ? has_eddsa_signature(*edwards_key_, jwt) : has_jose_signature(*key_, jwt);
   ERR_clear_error();  // TLS connections on this thread would take these errors for their own.
   return is_valid;
 }

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <cjose/jwk.h>
+#include <openssl/types.h>
 
 #include <memory>
+#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,7 +14,8 @@
 
 namespace adapters {
 
-/// An RSA key of 2048 to 8192 bits, or an EC key on P-256, P-384 or P-521. Thread-safe.
+/// An RSA key of 2048 to 8192 bits, an EC key on P-256, P-384 or P-521, or an Ed25519 or Ed448 key.
+/// Thread-safe.
 class JwtPublicKey {
  public:
   /// invalid: the text does not start with a supported `PUBLIC KEY`.
@@ -23,15 +26,19 @@ class JwtPublicKey {
   static core::Result<std::vector<JwtPublicKey>> from_jwks(std::string_view json);
 
   /// The key's `kid`. A key from a PEM file has none.
-  std::string_view id() const;
+  std::string_view id() const { return id_; }
 
   bool has_signed(std::string_view jwt) const;
 
  private:
-  explicit JwtPublicKey(std::shared_ptr<const cjose_jwk_t> key) : key_(std::move(key)) {}
-  static core::Result<JwtPublicKey> from_jwk(const std::string& json);
+  JwtPublicKey() = default;
+  static core::Result<JwtPublicKey> from_jwk(const nlohmann::json& jwk);
+  static core::Result<JwtPublicKey> from_edwards_jwk(const nlohmann::json& jwk);
 
+  // One of the two is set. cjose has no EdDSA.
   std::shared_ptr<const cjose_jwk_t> key_;
+  std::shared_ptr<EVP_PKEY> edwards_key_;
+  std::string id_;
 };
 
 }  // namespace adapters

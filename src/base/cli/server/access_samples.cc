@@ -1,8 +1,30 @@
 #include "base/cli/server/access_samples.h"
 
+#include "base/drivers/access/jwt_verifier.h"
+
 namespace app {
 
 using drivers::Sample;
+
+namespace {
+
+void add_jwks_samples(std::vector<Sample>& samples, const drivers::JwtVerifier& jwts) {
+  std::vector<Sample> failures;
+  for (const drivers::JwtVerifier::Issuer& issuer : jwts.issuers()) {
+    const auto fetches = issuer.keys->fetches();
+    if (!fetches) continue;
+    samples.push_back(drivers::sample_of("clouduler_jwks_healthy",
+                                         "1 if the last fetch of an issuer's JWKS succeeded",
+                                         Sample::Kind::gauge, fetches->is_healthy ? 1 : 0));
+    failures.push_back(drivers::sample_of(
+        "clouduler_jwks_fetch_failures_total", "Failed fetches of an issuer's JWKS",
+        Sample::Kind::counter, static_cast<double>(fetches->failures)));
+    samples.back().labels = failures.back().labels = {{"issuer", issuer.settings.issuer}};
+  }
+  samples.insert(samples.end(), failures.begin(), failures.end());
+}
+
+}  // namespace
 
 std::vector<Sample> access_samples(const drivers::TokenBook& tokens,
                                    const adapters::CertificateFiles* certificate) {
@@ -17,6 +39,7 @@ std::vector<Sample> access_samples(const drivers::TokenBook& tokens,
     sample.labels = {{"token", is_wrong ? "wrong" : "lacking"}};
     sample.value = static_cast<double>(count.load(std::memory_order_relaxed));
   }
+  if (tokens.jwts() != nullptr) add_jwks_samples(samples, *tokens.jwts());
   if (certificate == nullptr) return samples;
   Sample& ends = samples.emplace_back();
   ends.name = "clouduler_certificate_ends_seconds";

@@ -22,4 +22,11 @@ inline std::string to_base64(std::string_view bytes) {
   return text;
 }
 
+/// The encoding of the parts of a JWT.
+inline auto decode_unpadded_base64url(std::string_view text) {
+  std::string padded(text);
+  padded.append((4 - text.size() % 4) % 4, '=');
+  return decode_base64(padded, Base64::url);
+}
+
 }  // namespace core

@@ -23,10 +23,25 @@ using permit::Right;
 
 /// A connection gets one guess in so long.
 constexpr core::Time kPause = std::chrono::seconds(1);
+/// How often a request waits that long for the keys of a JWT's issuer. Together the waits cover the
+/// pause between two fetches and a slow fetch, because some clients do not retry after status 503.
+constexpr int kMaxKeyWaits = 8;
 constexpr const char* kUrlCredentialRule =
     "the parameter 'access_token' is only for GET and HEAD requests with a JWT that has only read "
     "grants; send other tokens as 'Authorization: Bearer TOKEN'";
 constexpr std::string_view kScheme = "bearer ";
+
+/// Tells the handler when the request's credential expires.
+class ExpiringExchange final : public PassingExchange {
+ public:
+  ExpiringExchange(ports::HttpExchange& under, std::optional<core::WallMs> expiry_ms)
+      : PassingExchange(under), expiry_ms_(expiry_ms) {}
+
+  std::optional<core::WallMs> credential_expiry_ms() const override { return expiry_ms_; }
+
+ private:
+  const std::optional<core::WallMs> expiry_ms_;
+};
 
 std::string_view name_of(core::HttpMethod method) {
   switch (method) {
@@ -98,13 +113,18 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::turn_away(
     std::shared_ptr<const permit::Token>& token) {
   const bool awaits_key = error.code != core::Errc::invalid;
   if (!awaits_key) log_wrong_credential(credential, error);
-  const core::Time until = clock_.now() + kPause;
-  for (core::Time left = kPause; left > core::Time(0); left = until - clock_.now()) {
-    const ports::HttpWake wake = co_await exchange.wait(left);
-    if (wake != ports::HttpWake::woken) break;
+  core::Result<std::shared_ptr<const permit::Token>> retried = tl::unexpected(error);
+  for (int waits = 0; waits < kMaxKeyWaits; ++waits) {
+    const core::Time until = clock_.now() + kPause;
+    ports::HttpWake wake = ports::HttpWake::woken;
+    while (wake == ports::HttpWake::woken && clock_.now() < until) {
+      wake = co_await exchange.wait(until - clock_.now());
+    }
+    if (!awaits_key) co_return refusal(401, error.context);
+    retried = book_.authenticate(credential, clock_.wall_now());
+    const bool is_pending = !retried && retried.error().code == core::Errc::unavailable;
+    if (!is_pending || wake == ports::HttpWake::peer_gone) break;
   }
-  if (!awaits_key) co_return refusal(401, error.context);
-  const auto retried = book_.authenticate(credential, clock_.wall_now());
   if (retried) {
     token = *retried;
     co_return std::nullopt;
@@ -125,9 +145,9 @@ const Need* AccessHandler::first_missing(const permit::Token* token,
 }
 
 std::optional<core::HttpResponse> AccessHandler::authorize(const permit::Token& token,
-                                                           bool is_in_url,
+                                                           bool is_in_url, core::WallMs at_ms,
                                                            const std::vector<Need>& needs) const {
-  if (token.expires_at_ms && permit::is_expired(token, clock_.wall_now())) {
+  if (permit::is_expired(token, at_ms)) {
     book_.refusals().wrong.fetch_add(1, std::memory_order_relaxed);
     return refusal(401, permit::expiry_message(token));
   }
@@ -160,15 +180,18 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::judge(
   }
   if (!in_url.empty() && !is_get_or_head(request)) co_return refusal(401, kUrlCredentialRule);
   const std::string_view credential = in_url.empty() ? bearer_credential(header) : in_url;
-  auto found = book_.authenticate(credential, clock_.wall_now());
+  core::WallMs at_ms = clock_.wall_now();
+  auto found = book_.authenticate(credential, at_ms);
   if (found) {
     token = std::move(*found);
   } else {
     std::string wrong(credential);
     auto refused = co_await turn_away(exchange, std::move(wrong), found.error(), token);
     if (refused) co_return refused;
+    // A read whose JWT has expired during the wait for its key ends like one that expires later.
+    if (!is_get_or_head(request)) at_ms = clock_.wall_now();
   }
-  auto refused = authorize(*token, !in_url.empty(), needs);
+  auto refused = authorize(*token, !in_url.empty(), at_ms, needs);
   if (!refused && writes) write_down(request, needs, token->name);
   co_return refused;
 }
@@ -177,14 +200,17 @@ ports::Task<void> AccessHandler::handle(ports::HttpExchange& exchange) {
   std::shared_ptr<const permit::Token> token;
   auto refused = co_await judge(exchange, true, token);
   if (refused) co_return exchange.respond(std::move(*refused));
+  exchange.memory().set_client(token ? std::string_view(token->name) : std::string_view());
   std::optional<RevocationGuard> guard;
   if (token) {
     auto executor = co_await ports::asio::this_coro::executor;
     guard.emplace(book_, *token, exchange, std::move(executor));
   }
-  UncachedExchange uncached(exchange);
-  ports::HttpExchange& chosen =
-      url_credential(exchange.request().target).empty() ? exchange : uncached;
+  ExpiringExchange expiring(exchange, token ? token->expires_at_ms : std::nullopt);
+  UncachedExchange uncached(expiring);
+  ports::HttpExchange& chosen = url_credential(exchange.request().target).empty()
+                                    ? static_cast<ports::HttpExchange&>(expiring)
+                                    : uncached;
   co_await next_.handle(chosen);
 }
 
@@ -197,6 +223,7 @@ ports::Task<bool> AccessHandler::refuse(ports::HttpExchange& exchange) {
       exchange.respond(std::move(*refused));
       co_return true;
     }
+    exchange.memory().set_client(token ? std::string_view(token->name) : std::string_view());
   }
   co_return co_await next_.refuse(exchange);
 }

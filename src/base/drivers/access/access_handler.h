@@ -16,7 +16,8 @@ namespace drivers {
 
 /// What stands before a listener that others reach: who shows no token that grants what a request
 /// needs is told so, and `next` never hears of it (docs/how-to/tls-and-tokens.md).
-/// A request that is still running after its token has been revoked or has expired is aborted.
+/// A handler can end its response at the token's expiry. A request that is still running shortly
+/// after that, or after its token has been revoked, is aborted.
 class AccessHandler final : public ports::HttpHandler {
  public:
   using Needs = std::function<std::vector<permit::Need>(const core::HttpRequest&)>;
@@ -57,6 +58,7 @@ class AccessHandler final : public ports::HttpHandler {
                                     const std::vector<permit::Need>& needs) const;
   /// Returns the refusal of an authenticated request, if there is one.
   std::optional<core::HttpResponse> authorize(const permit::Token& token, bool is_in_url,
+                                              core::WallMs at_ms,
                                               const std::vector<permit::Need>& needs) const;
   core::HttpResponse refusal(unsigned status, const std::string& why) const;
 

@@ -40,8 +40,9 @@ std::shared_ptr<const permit::Token> JwtVerifier::find_cached(std::string_view j
 }
 
 void JwtVerifier::add_to_cache(std::string_view jwt, Entry entry) {
-  const std::size_t bytes = 2 * jwt.size() + sizeof(permit::Token) +
-                            entry.token->grants.capacity() * sizeof(permit::Grant);
+  std::size_t bytes = 2 * jwt.size() + sizeof(permit::Token) +
+                      entry.token->grants.capacity() * sizeof(permit::Grant);
+  for (const permit::Grant& grant : entry.token->grants) bytes += grant.prefix.size();
   Cache evicted;  // Declared before the lock, so that it is freed after the lock is released.
   const std::scoped_lock lock(mutex_);
   if (newer_bytes_ + bytes > cache_bytes_ / 2) {

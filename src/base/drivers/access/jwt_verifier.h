@@ -38,6 +38,8 @@ class JwtVerifier {
   core::Result<std::shared_ptr<const permit::Token>> verify(std::string_view jwt,
                                                             core::WallMs now_ms);
 
+  const std::vector<Issuer>& issuers() const { return issuers_; }
+
  private:
   struct Entry {
     std::shared_ptr<const permit::Token> token;

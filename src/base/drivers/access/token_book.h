@@ -41,6 +41,9 @@ class TokenBook {
   /// Notifies the watches of the tokens that have expired. Call it periodically, from any thread.
   void expire(core::WallMs now_ms);
 
+  /// Null: the book accepts no JWTs.
+  const JwtVerifier* jwts() const { return jwts_; }
+
   class Watch;
 
   /// Who was turned away on this node: for a wrong token, or for one that grants too little. From

@@ -24,6 +24,10 @@ class PassingExchange : public ports::HttpExchange {
   void abort() override { under_.abort(); }
   ports::Task<ports::HttpWake> wait(core::Time timeout) override { return under_.wait(timeout); }
   void wake() override { under_.wake(); }
+  ports::MemoryAccount memory() const override { return under_.memory(); }
+  std::optional<core::WallMs> credential_expiry_ms() const override {
+    return under_.credential_expiry_ms();
+  }
 
  private:
   ports::HttpExchange& under_;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "base/core/encoding/percent.h"
 #include "base/core/json/json_reader.h"
 #include "base/drivers/http/json_answer.h"
@@ -9,6 +11,8 @@
 
 namespace drivers {
 namespace {
+
+constexpr std::array<const char*, 3> kDryRunSpellings{"dry_run", "dry-run", "dryRun"};
 
 core::Error bad_path_encoding(std::string_view path) {
   return {core::Errc::invalid, fmt::format("path '{}' has invalid percent-encoding", path)};
@@ -71,6 +75,15 @@ void RouteCall::fail(const core::Error& error) const {
   exchange.respond(error_answer(error, table.errors_of(*match.route)));
 }
 
+void RouteCall::refuse_dry_run() const {
+  std::string message =
+      table.has_preview(*match.route)
+          ? fmt::format(R"(nothing was changed; to preview {}, send "dry_run":true in the body)",
+                        target.path)
+          : fmt::format("'dry_run' is not supported for {}, so nothing was changed", target.path);
+  exchange.respond(error_answer(400, "invalid", std::move(message)));
+}
+
 namespace router_detail {
 
 ports::Task<void> refuse_route(RouteCall call, NoRoute how) {
@@ -82,6 +95,31 @@ ports::Task<void> refuse_body(RouteCall call) {
                                     call.exchange.request().body.size(),
                                     call.match.route->max_body_bytes, call.target.path);
   co_return call.exchange.respond(error_answer(400, "invalid", std::move(message)));
+}
+
+bool has_ignored_dry_run(const RouteCall& call) {
+  const core::HttpRequest& request = call.exchange.request();
+  if ((http::method_bit(request.method) & (http::kRead | http::kOptions)) != 0) return false;
+  if (call.target.query.find("dry") != std::string_view::npos) {
+    const auto query = http::Query::parse(call.target.query);
+    for (const char* name : kDryRunSpellings) {
+      if (query && query->has(name) && query->first(name) != "false") return true;
+    }
+  }
+  // The body of a stream or of an upload is the user's data.
+  const http::RouteSpec& route = *call.match.route;
+  const bool is_data = !call.table.api.has_json_errors && route.max_body_bytes != http::kNoBody;
+  if (request.body.empty()) return false;
+  if (is_data || route.details.request.starts_with('@') || call.table.has_preview(route))
+    return false;
+  const auto body = core::read_json_body(request.body);
+  return body && std::ranges::any_of(kDryRunSpellings, [&body](const char* name) {
+           return body->contains(name) && (*body)[name] != false;
+         });
+}
+
+ports::Task<void> refuse_dry_run(RouteCall call) {
+  co_return call.refuse_dry_run();
 }
 
 ports::Task<void> serve_json(RouteCall call, ports::asio::any_io_executor logic,

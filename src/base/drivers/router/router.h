@@ -43,6 +43,8 @@ struct RouteCall {
   /// Responds with status 200, or with the status that the row gives the error.
   void respond(const JsonResult& result) const;
   void fail(const core::Error& error) const;
+  /// Responds with status 400, because the request asks for a preview that it would not get.
+  void refuse_dry_run() const;
 };
 
 /// The handler of a fallback row. It responds with 405 if documented rows have the path. For any
@@ -82,6 +84,9 @@ namespace router_detail {
 
 ports::Task<void> refuse_route(RouteCall call, NoRoute how);
 ports::Task<void> refuse_body(RouteCall call);
+/// Whether the request asks for a dry run in a way that its handler would ignore.
+bool has_ignored_dry_run(const RouteCall& call);
+ports::Task<void> refuse_dry_run(RouteCall call);
 ports::Task<void> serve_json(RouteCall call, ports::asio::any_io_executor logic,
                              std::function<JsonTask(JsonRequest&)> handler);
 JsonTask completed(JsonResult result);
@@ -129,6 +134,7 @@ class Router {
         call.exchange.request().body.size() > route->max_body_bytes) {
       return router_detail::refuse_body(call);
     }
+    if (router_detail::has_ignored_dry_run(call)) return router_detail::refuse_dry_run(call);
     if (const auto* raw = std::get_if<typename Row::Raw>(&handler)) return (*raw)(context, call);
     return router_detail::serve_json(call, logic, [&context, &handler](JsonRequest& request) {
       if (const auto* immediate = std::get_if<typename Row::Immediate>(&handler)) {

@@ -89,7 +89,7 @@ core::Result<void> confirm_rebalance(std::size_t moves) {
 }
 
 AdminTask rebalance_cluster(AdminCall& call) {
-  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(0)));
   CO_TRY(ApiJson plan, co_await call.client.get(kRebalanceTarget));
@@ -121,7 +121,7 @@ CommandSpec cluster_rebalance_command() {
           .summary = "Spread instances evenly over the nodes, after showing the plan",
           .arguments = {},
           .flags = api_flags({yes_flag("Carry out the plan without asking for confirmation"),
-                              {"dry-run", "", "", "Show the plan and move nothing"},
+                              dry_run_flag("Show the plan and move nothing"),
                               {"timeout", "DURATION", "5m", "Maximum time to wait for each move"}}),
           .examples =
               "  # Show which instances would move\n"

@@ -119,8 +119,7 @@ CommandSpec stack_history_command() {
 CommandSpec stack_rollback_command() {
   std::vector<FlagSpec> flags = release_flags();
   flags.insert(flags.begin(),
-               without_variable({"dry-run", "", "",
-                                 "Show the effect on services and volumes, and change nothing"}));
+               dry_run_flag("Show the effect on services and volumes, and change nothing"));
   flags.push_back(force_flag());
   return {.path = "stack rollback",
           .summary = "Return a stack to an earlier version",

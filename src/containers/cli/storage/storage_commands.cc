@@ -92,7 +92,7 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
   CO_TRY(const WaitOptions wait,
          is_immediate_change(change) ? WaitOptions() : wait_options(call.flags));
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
-  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   CO_TRY(ApiJson request, storage_request(call, change));
   const std::string target = "/v1/storage/" + change;
   request["dry_run"] = true;
@@ -128,10 +128,8 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
 /// Completes a command that changes the storage.
 CommandSpec storage_change(CommandSpec spec, const char* timeout = "") {
   const std::string change = spec.path.substr(spec.path.find(' ') + 1);
-  for (FlagSpec flag : {yes_flag("Do not ask for confirmation"),
-                        FlagSpec{"dry-run", "", "", "Only run the checks and show the plan"}}) {
-    spec.flags.push_back(without_variable(std::move(flag)));
-  }
+  spec.flags.push_back(without_variable(yes_flag("Do not ask for confirmation")));
+  spec.flags.push_back(dry_run_flag("Only run the checks and show the plan"));
   if (!is_immediate_change(change)) {
     spec.flags.push_back(without_variable(
         timeout_flag(timeout, "Longest time to wait; the work continues after it")));

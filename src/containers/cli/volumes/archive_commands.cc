@@ -224,7 +224,7 @@ AdminTask export_volume(AdminCall& call) {
 
 /// Sets `replace` in the request if the import replaces data and the user agrees.
 ports::Task<core::Result<ApiJson>> confirm_import(AdminCall& call, ApiJson request, bool can_ask) {
-  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   request["replace"] = is_confirmed;
   if (is_confirmed || !can_ask) co_return request;
   ApiJson dry_run = request;

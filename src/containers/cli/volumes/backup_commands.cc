@@ -157,7 +157,7 @@ core::Result<ApiJson> restore_selection(const AdminCall& call) {
 
 AdminTask restore_volumes(AdminCall& call) {
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
-  CO_TRY(bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(bool is_confirmed, call.flags.consent("yes"));
   CO_TRY(const ApiJson selection, restore_selection(call));
   std::string target = "/v1/volume-backups/restore-plan";
   CO_TRY(ApiJson plan, co_await call.client.post(target, selection));
@@ -206,7 +206,7 @@ CommandSpec volume_restore_command() {
                              "Snapshot to restore instead of the latest; for several volumes, "
                              "any snapshot of the wanted backup"}),
            copy_node_flag("Node of the copy to replace, or the new node of missing volumes"),
-           without_variable({"dry-run", "", "", "Show the snapshots and change nothing"}),
+           dry_run_flag("Show the snapshots and change nothing"),
            without_variable(yes_flag("Replace the volumes' data without asking"))}),
       .examples =
           "  # Return a stack's volumes to their last backup\n"

@@ -77,7 +77,7 @@ std::string drive_location_of(const ApiJson& listed, const std::string& name) {
 
 AdminTask remove_one_volume(AdminCall& call, std::string name) {
   CO_TRY(const bool forgets, call.flags.on("forget"));
-  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   const std::string node = volume_node_parameter(call.flags);
   const std::string path = "/v1/volumes/" + escaped(name);
   const std::string confirmed = with_parameters(path, node + "&confirm=" + escaped(name));

@@ -266,7 +266,9 @@ core::Result<DeployStack> plan_one_off(const State& state, const SecretBox& secr
   return command;
 }
 
-std::vector<std::string> expired_one_offs(const State& state, core::WallMs now_ms) {
+std::vector<std::string> expired_one_offs(const State& state, const core::PlausibleTime& now,
+                                          FinishedOneOffs& finished) {
+  const FinishedOneOffs before = std::exchange(finished, {});
   std::vector<std::string> expired;
   for (const auto& [name, stack] : state.stacks) {
     if (stack.cause.kind != DeployCause::Kind::run) continue;
@@ -274,8 +276,9 @@ std::vector<std::string> expired_one_offs(const State& state, core::WallMs now_m
     if (instances.empty()) continue;
     const InstanceRow& row = instances.front().second;
     if (!has_finished(row)) continue;
-    const core::WallMs ended_ms = std::max(row.seen.at_ms, stack.deployed_ms);
-    const bool is_old = now_ms >= ended_ms + static_cast<core::WallMs>(kOneOffRetention.count());
+    const auto known = before.find(name);
+    finished[name] = known == before.end() ? now.monotonic() : known->second;
+    const bool is_old = now.has_elapsed(finished[name], kOneOffRetention.count());
     if (is_old || is_awaited_one_off(state, row)) expired.push_back(name);
   }
   return expired;

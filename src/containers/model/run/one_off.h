@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/core/plausible_time.h"
 #include "base/core/result.h"
 #include "containers/model/secret/secret_box.h"
 #include "containers/model/state/command.h"
@@ -47,8 +48,13 @@ core::Result<DeployStack> plan_one_off(const State& state, const SecretBox& secr
 /// How long the exit status and the output of an ended run stay available.
 inline constexpr std::chrono::milliseconds kOneOffRetention = std::chrono::minutes(10);
 
+/// When this node first saw each run as finished. The date in a run's report would depend on the
+/// clock of the node that ran it.
+using FinishedOneOffs = std::map<std::string, core::Time>;
+
 /// The temporary stacks to remove: their run ended kOneOffRetention ago, or has ended and still
 /// holds a path for which another instance waits.
-std::vector<std::string> expired_one_offs(const State& state, core::WallMs now_ms);
+std::vector<std::string> expired_one_offs(const State& state, const core::PlausibleTime& now,
+                                          FinishedOneOffs& finished);
 
 }  // namespace container

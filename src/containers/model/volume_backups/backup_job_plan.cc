@@ -152,8 +152,26 @@ std::vector<VolumeSnapshot> retention_filters(const State& state, const VolumeJo
   return filters;
 }
 
+Retention retention_for(const State& state, const VolumeSnapshot& filter,
+                        const std::vector<VolumeSnapshot>& snapshots,
+                        const core::PlausibleTime& now) {
+  // While a jump of the clock is not accepted, the new snapshot may be one of those in the future.
+  const auto misdated = std::ranges::count_if(snapshots, [&](const VolumeSnapshot& one) {
+    return one.volume == filter.volume && one.cluster == filter.cluster &&
+           (filter.node.empty() || one.node == filter.node) &&
+           core::is_from_the_future(one.at_ms, now.cutoff_ms(0));
+  });
+  Retention keep = state.volume_backups.settings.keep;
+  for (std::uint32_t* count :
+       {&keep.last, &keep.hourly, &keep.daily, &keep.weekly, &keep.monthly, &keep.yearly}) {
+    if (*count > 0) *count += static_cast<std::uint32_t>(misdated);
+  }
+  return keep;
+}
+
 bool is_prune_due(const State& state, core::WallMs now_ms) {
-  return now_ms >= state.volume_backups.pruned_ms + kPruneIntervalMs;
+  const core::WallMs pruned_ms = state.volume_backups.pruned_ms;
+  return now_ms >= pruned_ms + kPruneIntervalMs || core::is_from_the_future(pruned_ms, now_ms);
 }
 
 }  // namespace container

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/core/plausible_time.h"
 #include "base/core/result.h"
 #include "containers/model/volume_backups/backup_schedule.h"
 #include "containers/model/volume_backups/snapshots.h"
@@ -36,6 +37,12 @@ SnapshotWriters snapshot_writers(const State& state, const VolumeJob& job);
 /// The snapshots that retention may remove after the job. A filter's `node` is empty unless the
 /// volume has several copies, so that the snapshots from before a move expire too.
 std::vector<VolumeSnapshot> retention_filters(const State& state, const VolumeJob& job);
+
+/// The counts to keep of the snapshots that match `filter`. Those dated in the future sort first,
+/// so the counts grow by their number.
+Retention retention_for(const State& state, const VolumeSnapshot& filter,
+                        const std::vector<VolumeSnapshot>& snapshots,
+                        const core::PlausibleTime& now);
 
 /// Whether the worker should also free the space of the removed snapshots.
 bool is_prune_due(const State& state, core::WallMs now_ms);

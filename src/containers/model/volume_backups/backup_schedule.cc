@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/core/future_time.h"
 #include "base/core/path.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/spec/short_list.h"
@@ -37,21 +38,36 @@ VolumeBackupRecord backup_record_of(const State& state, const VolumeKey& key) {
   return record == state.volume_backups.records.end() ? VolumeBackupRecord() : record->second;
 }
 
+/// Reads the stored times of one copy's schedule.
+struct ScheduleClock {
+  core::WallMs now_ms = 0;
+  core::WallMs attempted_ms = 0;  // Replaces a time in the future; 0: long ago.
+
+  core::WallMs plausible(core::WallMs stored_ms) const {
+    if (!core::is_from_the_future(stored_ms, now_ms)) return stored_ms;
+    return core::is_from_the_future(attempted_ms, now_ms) ? 0 : attempted_ms;
+  }
+};
+
 /// When the copy's next backup becomes due, regardless of failed attempts.
-core::WallMs scheduled_backup_time(const State& state, const VolumeKey& key) {
+core::WallMs scheduled_backup_time(const State& state, const VolumeKey& key, ScheduleClock clock) {
   const SavedSnapshot last = backup_record_of(state, key).last;
   const core::WallMs chosen_ms =
       std::max(state.volume_backups.enabled_ms, policy_of(state, key.name).backup_changed_ms);
-  return next_backup_slot(state.volume_backups.settings, last.id.empty() ? chosen_ms : last.at_ms);
+  return next_backup_slot(state.volume_backups.settings,
+                          clock.plausible(last.id.empty() ? chosen_ms : last.at_ms));
 }
 
-core::WallMs next_backup_attempt(const State& state, const VolumeKey& key, BackupMethod method) {
+core::WallMs next_backup_attempt(const State& state, const VolumeKey& key, BackupMethod method,
+                                 ScheduleClock clock) {
   const VolumeBackupRecord record = backup_record_of(state, key);
-  if (record.problem.empty()) return scheduled_backup_time(state, key);
+  if (record.problem.empty()) return scheduled_backup_time(state, key, clock);
   const core::WallMs pause = method == BackupMethod::stop ? kStopBackupRetryMs : kBackupRetryMs;
-  const core::WallMs retry_ms = std::min(
-      record.failed_ms + pause, next_backup_slot(state.volume_backups.settings, record.failed_ms));
-  return std::max(retry_ms, scheduled_backup_time(state, key));
+  const core::WallMs failed_ms = clock.plausible(record.failed_ms);
+  const core::WallMs retry_ms =
+      std::min(failed_ms + pause, next_backup_slot(state.volume_backups.settings, failed_ms));
+  // The attempt that failed does not count as the last backup.
+  return std::max(retry_ms, scheduled_backup_time(state, key, {.now_ms = clock.now_ms}));
 }
 
 std::string warned_volumes_text(Words names) {
@@ -128,7 +144,8 @@ core::Index running_backup(const State& state) {
   return {};
 }
 
-std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_ms) {
+std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_ms,
+                                           const BackupAttempts& attempts) {
   if (state.volume_backups.settings.interval_ms == 0 || running_backup(state) != core::Index{}) {
     return std::nullopt;
   }
@@ -140,7 +157,9 @@ std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_
   for (const BackupGroup& group : backup_groups(state)) {
     if (std::ranges::any_of(group.volumes, is_held)) continue;
     for (const VolumeKey& key : group.volumes) {
-      const core::WallMs due_ms = next_backup_attempt(state, key, group.rule.method);
+      const auto attempt = attempts.find(key);
+      const ScheduleClock clock{now_ms, attempt == attempts.end() ? 0 : attempt->second};
+      const core::WallMs due_ms = next_backup_attempt(state, key, group.rule.method, clock);
       if (due_ms >= earliest_ms) continue;
       earliest_ms = due_ms;
       next = group;
@@ -191,12 +210,14 @@ BackupStatus backup_status_of(const State& state, const VolumeKey& key, core::Wa
   }
   status.health = status.record.last.id.empty() ? BackupHealth::pending : BackupHealth::ok;
   if (settings.interval_ms != 0 && row.phase == VolumePhase::present) {
-    status.due_ms = next_backup_attempt(state, key, rule.method);
-    core::WallMs since_ms =
-        std::max(scheduled_backup_time(state, key), state.volume_backups.enabled_ms);
+    const ScheduleClock clock{.now_ms = now_ms};
+    status.due_ms = next_backup_attempt(state, key, rule.method, clock);
+    if (status.due_ms <= next_backup_slot(settings, 0)) status.due_ms = now_ms;
+    core::WallMs since_ms = std::max(scheduled_backup_time(state, key, clock),
+                                     clock.plausible(state.volume_backups.enabled_ms));
     const auto stack = state.stacks.find(row.stack);
     if (status.health == BackupHealth::pending && stack != state.stacks.end()) {
-      since_ms = std::max(since_ms, stack->second.deployed_ms);
+      since_ms = std::max(since_ms, clock.plausible(stack->second.deployed_ms));
     }
     if (now_ms >= since_ms + static_cast<core::WallMs>(settings.interval_ms)) {
       status.health = BackupHealth::overdue;
@@ -213,9 +234,14 @@ Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
   if (state.volume_backups.settings.repository.empty()) return {};
   std::map<BackupHealth, Words> names;
   std::string first_problem;
+  Words misdated;
   for (const auto& [key, row] : state.volumes.rows) {
     const BackupStatus status = backup_status_of(state, key, now_ms);
     names[status.health].push_back(key.name);
+    if (status.health != BackupHealth::off &&
+        core::is_from_the_future(status.record.last.at_ms, now_ms)) {
+      misdated.push_back(key.name);
+    }
     if (status.health == BackupHealth::failed && first_problem.empty()) {
       first_problem = status.record.problem;
     }
@@ -237,6 +263,11 @@ Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
        "the present data");
   warn(BackupHealth::unset, "these volumes are not backed up",
        "choose stop, command or none with `clouduler volume backup-method`");
+  if (!misdated.empty()) {
+    warnings.push_back(fmt::format(
+        "the latest backup of these volumes is dated in the future: {}; check the nodes' clocks",
+        warned_volumes_text(std::move(misdated))));
+  }
   const std::string& repository = state.volume_backups.settings.repository;
   if (state.ceph.exists() && core::is_within(repository, kCephDrivePath)) {
     warnings.push_back(fmt::format(

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,9 +32,16 @@ std::vector<BackupGroup> backup_groups(const State& state);
 /// The running backup job, of which there is at most one; 0: none.
 core::Index running_backup(const State& state);
 
+/// When this node last began a scheduled backup of each copy.
+using BackupAttempts = std::map<VolumeKey, core::WallMs>;
+
 /// The group whose backup has been due for longest. None while a backup is running, and none of
 /// which another job holds a volume.
-std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_ms);
+///
+/// A stored time in the future makes a backup due. The copy's entry in `attempts` then replaces
+/// that time, so that a worker whose clock is ahead does not cause one backup after another.
+std::optional<BackupGroup> next_due_backup(const State& state, core::WallMs now_ms,
+                                           const BackupAttempts& attempts = {});
 
 enum class BackupHealth : std::uint8_t {
   off,      // There is no repository, or the method is `none`, or the volume has no data.
@@ -42,7 +50,7 @@ enum class BackupHealth : std::uint8_t {
   pending,  // Its first backup has yet to run.
   ok,
   failed,
-  overdue,     // A whole interval has passed since a backup became due.
+  overdue,     // A backup has been due for a whole interval, or the last is dated in the future.
   incomplete,  // An image keeps a part of its files in another volume, which is not backed up.
 };
 

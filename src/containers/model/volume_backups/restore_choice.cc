@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/core/future_time.h"
 #include "containers/model/volume_backups/backup_job_plan.h"
 #include "containers/model/volume_jobs/destinations.h"
 #include "containers/model/volume_jobs/job_plan.h"
@@ -83,7 +84,8 @@ bool is_same_set(const VolumeSnapshot& left, const VolumeSnapshot& right) {
 }
 
 const VolumeSnapshot* find_latest_snapshot(const State& state, const VolumeKey& key,
-                                           const RepositorySnapshots& snapshots) {
+                                           const RepositorySnapshots& snapshots,
+                                           core::WallMs now_ms) {
   std::map<std::pair<std::string, core::WallMs>, std::uint32_t> set_sizes;
   for (const VolumeSnapshot& one : snapshots) set_sizes[{one.cluster, one.at_ms}] += 1;
   const auto record = state.volume_backups.records.find(key);
@@ -93,7 +95,8 @@ const VolumeSnapshot* find_latest_snapshot(const State& state, const VolumeKey& 
   const auto rank = [&](const VolumeSnapshot& one) {
     return std::tuple(!recorded.empty() && one.id.starts_with(recorded), one.cluster == own,
                       one.cluster == state.volume_backups.settings.restored_from,
-                      set_sizes[{one.cluster, one.at_ms}] >= one.set_size, one.at_ms);
+                      set_sizes[{one.cluster, one.at_ms}] >= one.set_size,
+                      !core::is_from_the_future(one.at_ms, now_ms), one.at_ms);
   };
   const VolumeSnapshot* best = nullptr;
   for (const VolumeSnapshot& one : snapshots) {
@@ -118,8 +121,9 @@ core::Result<VolumeSnapshot> find_snapshot_by_id(const RepositorySnapshots& snap
 /// An ID stands for its own snapshot if one volume is named, and otherwise for its set.
 core::Result<const VolumeSnapshot*> find_restored_snapshot(const State& state, const VolumeKey& key,
                                                            const RestoreSelection& selection,
-                                                           const RepositorySnapshots& snapshots) {
-  if (selection.snapshot.empty()) return find_latest_snapshot(state, key, snapshots);
+                                                           const RepositorySnapshots& snapshots,
+                                                           core::WallMs now_ms) {
+  if (selection.snapshot.empty()) return find_latest_snapshot(state, key, snapshots, now_ms);
   TRY(const VolumeSnapshot named, find_snapshot_by_id(snapshots, selection.snapshot));
   const auto found = std::ranges::find_if(snapshots, [&](const VolumeSnapshot& one) {
     return selection.volumes.size() == 1
@@ -167,14 +171,25 @@ core::Result<VolumeJob> plan_restore_on(const State& state, const std::vector<Re
 }  // namespace
 
 core::Result<RestoreChoice> choose_restore(const State& state, const RestoreSelection& selection,
-                                           const std::vector<VolumeSnapshot>& snapshots) {
+                                           const std::vector<VolumeSnapshot>& snapshots,
+                                           core::WallMs now_ms) {
   TRY(const std::set<VolumeKey> keys, select_restored_copies(state, selection));
   RestoreChoice choice;
   std::vector<RestoreItem> items;
   for (const VolumeKey& key : keys) {
-    TRY(const VolumeSnapshot* snapshot, find_restored_snapshot(state, key, selection, snapshots));
+    TRY(const VolumeSnapshot* snapshot,
+        find_restored_snapshot(state, key, selection, snapshots, now_ms));
     if (snapshot != nullptr) {
       items.push_back({key, *snapshot});
+      const auto future = std::ranges::find_if(snapshots, [&](const VolumeSnapshot& one) {
+        return is_snapshot_of(state, one, key) && core::is_from_the_future(one.at_ms, now_ms);
+      });
+      if (selection.snapshot.empty() && future != snapshots.end()) {
+        choice.warnings.push_back(fmt::format(
+            "snapshot {:.8} of volume {} is dated in the future, so the newest one is uncertain; "
+            "check the clocks, or choose one with --snapshot",
+            future->id, key.name));
+      }
       if (snapshot->volume != key.name && state.volumes.rows.contains(key)) {
         choice.warnings.push_back(fmt::format("snapshot {:.8} is of volume {:.250}, not of {}",
                                               snapshot->id, snapshot->volume, key.name));

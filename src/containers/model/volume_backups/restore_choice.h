@@ -35,7 +35,8 @@ struct RestoreChoice {
 /// The latest snapshot is the newest of a complete set. This cluster's snapshots take precedence,
 /// and then those of the cluster that it was restored from.
 core::Result<RestoreChoice> choose_restore(const State& state, const RestoreSelection& selection,
-                                           const std::vector<VolumeSnapshot>& snapshots);
+                                           const std::vector<VolumeSnapshot>& snapshots,
+                                           core::WallMs now_ms);
 
 /// Returns the job for one group, without its token and time. Volumes whose node is not a member go
 /// to `node`, or else to the least loaded node on which their users can run.

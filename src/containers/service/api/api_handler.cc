@@ -20,14 +20,6 @@ core::HttpResponse with_diagnostics(JsonResult result, ApiJson diagnostics) {
   return json_answer(status, json);
 }
 
-core::Result<void> parse_without_dry_run(ApiCall& call) {
-  TRY(const bool is_dry, call.parse_change());
-  if (!is_dry) return {};
-  return core::fail(
-      core::Errc::invalid,
-      "'dry_run' is supported only for deploys, rollbacks, scaling, configs, secrets and storage");
-}
-
 }  // namespace
 
 ContainerApi::ContainerApi(ContainerService& service, ports::Timers& timers,
@@ -67,8 +59,9 @@ ports::Task<void> ContainerApi::serve(RouteCall route, Read handler) {
 ports::Task<void> ContainerApi::serve(RouteCall route, Operation handler) {
   ApiCall call = call_of(route);
   if (route.match.route->max_body_bytes != http::kNoBody) {
-    const auto parsed = parse_without_dry_run(call);
-    if (!parsed) co_return route.fail(parsed.error());
+    const auto is_dry_run = call.parse_change();
+    if (!is_dry_run) co_return route.fail(is_dry_run.error());
+    if (*is_dry_run) co_return route.refuse_dry_run();
   }
   const JsonResult result = co_await ports::run_on(logic_, handler(call));
   route.respond(result);

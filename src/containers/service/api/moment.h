@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+
 #include "base/core/time.h"
 #include "base/ports/timers.h"
 #include "containers/model/state/state.h"
@@ -13,6 +15,9 @@ struct ApiMoment {
   ContainerStatus status;
   core::Time now{};          // On the clock that `status` speaks of.
   core::WallMs wall_ms = 0;  // The same moment for people.
+
+  /// The time with which stored dates are compared.
+  core::WallMs date_ms() const { return std::max(wall_ms, status.date_ms); }
 };
 
 /// Only for the logic thread.

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/core/plausible_time.h"
 #include "base/core/random.h"
 #include "base/drivers/metrics_text.h"
 #include "base/ports/timers.h"
@@ -35,6 +36,8 @@ struct ModuleContext {
   std::function<ports::Task<core::Result<bool>>()> has_log_room = {};
   /// Sets NodeFacts::is_disk_full.
   std::function<void(bool)> set_disk_full = {};
+  /// The time by which data is dated and deleted.
+  std::function<core::PlausibleTime()> plausible_now = {};
 };
 
 /// A group of operator commands, such as exec or logs: its handlers, its requests between nodes

@@ -39,7 +39,9 @@ FrameConnection::FrameConnection(Socket socket, asio::any_io_executor executor,
       from_(address_of(socket_)),
       executor_(std::move(executor)),
       shared_(std::move(shared)),
-      own_handler_(handler.admit()),
+      self_(std::make_shared<std::weak_ptr<FrameConnection>>()),
+      account_(open_account()),
+      own_handler_(handler.admit(account_)),
       handler_(own_handler_ ? *own_handler_ : handler),
       changed_(executor_),
       heard_(Clock::now()) {}
@@ -48,7 +50,17 @@ FrameConnection::~FrameConnection() {
   shared_->connections -= 1;
 }
 
+ports::MemoryAccount FrameConnection::open_account() {
+  auto end = [executor = executor_, self = self_] {
+    asio::post(executor, [self] {
+      if (const auto connection = self->lock()) connection->cut();
+    });
+  };
+  return {shared_->limits.memory, from_, std::move(end)};
+}
+
 void FrameConnection::start() {
+  *self_ = weak_from_this();
   if (shared_->certificate == nullptr) return converse();
   const auto self = shared_from_this();
   asio::co_spawn(executor_, shake_hands(), [self](const std::exception_ptr&) {});
@@ -111,12 +123,17 @@ ssize_t FrameConnection::send_some(std::span<iovec> parts) {
 /// False as from receive(). What `parts` point to must stay until this returns.
 ports::Task<bool> FrameConnection::send(std::vector<iovec> parts) {
   std::size_t unpaused = 0;
+  std::size_t size = 0;
+  for (const iovec& part : parts) size += part.iov_len;
+  ports::MemoryHold unsent(account_);
   for (std::size_t at = 0; at < parts.size();) {
     if (is_cut_) co_return false;
     const ssize_t sent = send_some(std::span(parts).subspan(at));
     if (sent < 0 && errno == EINTR) continue;
     if (sent < 0 && errno != EAGAIN && errno != EWOULDBLOCK) co_return false;
     if (sent < 0) {
+      if (!unsent.cover(size)) co_return false;
+      const ports::MemoryStall stall(account_);
       const auto [error] = co_await socket_.async_wait(Socket::wait_write, kAwait);
       if (error) co_return false;
       unpaused = 0;
@@ -177,46 +194,39 @@ void FrameConnection::look(Clock::time_point now) {
   }
 }
 
-/// Notes what the frame that comes in takes. It counts while it comes: a thousand clients may send
-/// theirs at the same time, and slowly.
-void FrameConnection::hold(std::size_t bytes) {
-  shared_->buffered += bytes - coming_;  // It may wrap, and is back with the sum.
-  coming_ = bytes;
+core::Bytes FrameConnection::refuse_frame(std::int32_t length, std::size_t limit) {
+  spdlog::warn(
+      "closing a Kafka connection whose next request has {} bytes; the limits are {} bytes per "
+      "request and {} bytes for all requests (--request-memory-bytes)",
+      length, limit, account_.limit_bytes());
+  shared_->cut += 1;
+  return core::Bytes();
 }
 
-/// Empty: none comes any more.
-ports::Task<core::Bytes> FrameConnection::read_frame() {
+/// Empty: none comes any more. The frame counts while it comes: a thousand clients may send theirs
+/// at the same time, and slowly.
+ports::Task<core::Bytes> FrameConnection::read_frame(ports::MemoryHold& memory) {
   std::array<char, kFrameLengthBytes> head{};
   const bool has_begun = co_await receive(head.data(), head.size());
   if (!has_begun) co_return core::Bytes();
   const auto length = core::load_be<std::int32_t>(head.data());
   const auto size = static_cast<std::size_t>(length);
   const std::size_t most = std::min(shared_->limits.max_frame, handler_.longest_frame());
-  const bool is_too_much =
-      length <= 0 || size > most ||
-      shared_->buffered.load(std::memory_order_relaxed) + size > shared_->limits.max_buffered;
-  if (is_too_much) {
-    spdlog::warn(
-        "closing a Kafka connection whose next request has {} bytes; the limits are {} bytes per "
-        "request and {} bytes for all requests being received",
-        length, most, shared_->limits.max_buffered);
-    shared_->cut += 1;
-    co_return core::Bytes();
-  }
-  busy_ = Clock::now();
   std::size_t room = std::min(size, kPiece);
-  hold(room);
+  if (length <= 0 || size > most || !memory.resize(room)) co_return refuse_frame(length, most);
+  busy_ = Clock::now();
   std::shared_ptr<char[]> frame = std::make_shared_for_overwrite<char[]>(room);
   for (std::size_t filled = 0; filled < size;) {
     if (filled == room) {
       room = std::min(size, room * 4);
-      hold(room);
+      if (!memory.resize(room)) co_return refuse_frame(length, most);
       std::shared_ptr<char[]> larger = std::make_shared_for_overwrite<char[]>(room);
       std::copy_n(frame.get(), filled, larger.get());
       frame = std::move(larger);
     }
     if (filled > 0) co_await pause();
     const std::size_t next = std::min(room - filled, kPiece);
+    const ports::MemoryStall stall(account_);
     const bool came = co_await receive(frame.get() + filled, next);
     if (!came) co_return core::Bytes();
     filled += next;
@@ -231,33 +241,32 @@ ports::Task<void> FrameConnection::read_all() {
   bool was_overlapping = true;
   for (;;) {
     if (is_finishing_) break;
-    core::Bytes frame = co_await read_frame();
+    ports::MemoryHold memory(account_);
+    core::Bytes frame = co_await read_frame(memory);
     if (frame.empty()) break;
-    const std::size_t size = std::exchange(coming_, 0);
     const bool overlaps = handler_.may_overlap(frame);
     const std::size_t most = overlaps && was_overlapping ? shared_->limits.most_under_way : 1;
-    while (!is_cut_ && under_way_.size() >= most) co_await changed_.wait();
-    was_overlapping = overlaps;
-    if (is_cut_) {
-      shared_->buffered -= size;
-      break;
+    while (!is_cut_ && under_way_.size() >= most) {
+      const ports::MemoryStall stall(account_);
+      co_await changed_.wait();
     }
+    was_overlapping = overlaps;
+    if (is_cut_) break;
     auto slot = std::make_shared<Slot>();
     under_way_.push_back(slot);
     const auto self = shared_from_this();
-    asio::co_spawn(executor_, handle(std::move(frame), std::move(slot), size),
+    asio::co_spawn(executor_, handle(std::move(frame), std::move(slot), std::move(memory)),
                    [self](const std::exception_ptr&) {});
   }
-  hold(0);
   is_reading_ended_ = true;
   changed_.notify_all();
 }
 
 ports::Task<void> FrameConnection::handle(core::Bytes frame, std::shared_ptr<Slot> slot,
-                                          std::size_t held) {
+                                          ports::MemoryHold memory) {
   slot->reply = co_await handler_.handle(std::move(frame), from_);
   slot->is_done = true;
-  shared_->buffered -= held;
+  memory.release();
   changed_.notify_all();
 }
 
@@ -275,6 +284,7 @@ ports::Task<void> FrameConnection::write_all() {
     if (slot->reply.closes) break;
     changed_.notify_all();
   }
+  under_way_.clear();  // The responses must not stay until the last request has ended.
   cut();
 }
 

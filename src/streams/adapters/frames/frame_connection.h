@@ -25,7 +25,6 @@ struct FrameShared {
   FrameLimits limits;
   const CertificateFiles* certificate = nullptr;  // Null: no TLS.
   std::atomic<std::size_t> connections{0};
-  std::atomic<std::size_t> buffered{0};
   std::atomic<std::uint64_t> turned_away{0};
   std::atomic<std::uint64_t> cut{0};
   std::atomic<bool> is_stopping{false};
@@ -65,9 +64,10 @@ class FrameConnection : public std::enable_shared_from_this<FrameConnection> {
   ssize_t send_some(std::span<iovec> parts);
   ports::Task<void> pause();
   ports::Task<void> read_all();
-  void hold(std::size_t bytes);
-  ports::Task<core::Bytes> read_frame();
-  ports::Task<void> handle(core::Bytes frame, std::shared_ptr<Slot> slot, std::size_t held);
+  ports::MemoryAccount open_account();
+  core::Bytes refuse_frame(std::int32_t length, std::size_t limit);
+  ports::Task<core::Bytes> read_frame(ports::MemoryHold& memory);
+  ports::Task<void> handle(core::Bytes frame, std::shared_ptr<Slot> slot, ports::MemoryHold memory);
   ports::Task<void> write_all();
   ports::Task<bool> write(const ports::FrameReply& reply);
 
@@ -76,12 +76,14 @@ class FrameConnection : public std::enable_shared_from_this<FrameConnection> {
   std::unique_ptr<TlsChannel> tls_;  // Null: the bytes go as they are.
   ports::asio::any_io_executor executor_;
   std::shared_ptr<FrameShared> shared_;
+  /// Set by start(), because the account is opened before there is a shared pointer to this.
+  const std::shared_ptr<std::weak_ptr<FrameConnection>> self_;
+  const ports::MemoryAccount account_;
   const std::unique_ptr<ports::FrameHandler> own_handler_;  // Null: it has the one of all.
   ports::FrameHandler& handler_;
   FrameInput input_;  // Of plain bytes.
   ports::Signal changed_;
   std::deque<std::shared_ptr<Slot>> under_way_;  // In the order of their answers.
-  std::size_t coming_ = 0;  // Of the frame that comes in: its share of FrameShared::buffered.
   bool is_reading_ended_ = false;
   bool is_cut_ = false;
   bool is_finishing_ = false;

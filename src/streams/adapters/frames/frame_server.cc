@@ -1,6 +1,9 @@
 #include "streams/adapters/frames/frame_server.h"
 
 #include <fmt/format.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <boost/asio/ip/tcp.hpp>
@@ -23,6 +26,7 @@ using tcp = asio::ip::tcp;
 
 constexpr auto kAcceptPause = std::chrono::milliseconds(50);
 constexpr auto kLookInterval = std::chrono::seconds(2);  // Bounds the use of a revoked token.
+constexpr int kMaxUnsentBytes = 256 << 10;  // In the kernel, for a client that does not read.
 constexpr auto kDrainLook = std::chrono::milliseconds(20);
 
 }  // namespace
@@ -70,6 +74,8 @@ void FrameServer::State::take(tcp::socket socket, const asio::any_io_executor& e
   boost::system::error_code ignored;
   socket.set_option(tcp::no_delay(true), ignored);
   socket.set_option(asio::socket_base::keep_alive(true), ignored);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kMaxUnsentBytes,
+               sizeof kMaxUnsentBytes);
   auto connection =
       std::make_shared<FrameConnection>(std::move(socket), executor, shared, *handler);
   {

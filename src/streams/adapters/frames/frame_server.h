@@ -16,10 +16,10 @@ class CertificateFiles;
 
 /// What a listener allows its clients.
 struct FrameLimits {
-  std::size_t max_frame = std::size_t{100} << 20;     // Beyond it the connection is cut.
-  std::size_t max_buffered = std::size_t{512} << 20;  // Frames of all connections: likewise.
-  std::size_t max_connections = 10'000;               // Those beyond are closed at once.
-  std::size_t most_under_way = 16;  // Of one connection: then nothing more is read.
+  std::size_t max_frame = std::size_t{100} << 20;  // Beyond it the connection is cut.
+  std::shared_ptr<ports::RequestMemory> memory{};  // Null: there is no budget.
+  std::size_t max_connections = 10'000;            // Those beyond are closed at once.
+  std::size_t most_under_way = 16;                 // Of one connection: then nothing more is read.
   core::Time idle_timeout = std::chrono::minutes(10);
   core::Time busy_timeout = std::chrono::seconds(60);  // For one frame, each way.
 };

@@ -114,12 +114,14 @@ void sign(CurlRequest& call, Signable signable, const Credentials& credentials,
   }
   const bool is_sum_wanted = !call.body.empty() && signable.query.empty();
   const bool is_delete = !signable.query.empty() && signable.query.front().first == "delete";
-  if (is_sum_wanted || is_delete) {
+  // Stores that predate the x-amz-checksum headers require Content-MD5 for DeleteObjects, and
+  // Cloudflare R2 rejects a request with two checksums.
+  const std::string md5 = is_delete ? md5_base64(call.body) : std::string();
+  if (!md5.empty()) {
+    signable.headers.emplace_back("content-md5", md5);
+  } else if (is_sum_wanted || is_delete) {
     signable.headers.emplace_back("x-amz-checksum-crc32c", crc32c_base64(call.body));
   }
-  // Stores that predate the x-amz-checksum headers require Content-MD5 for DeleteObjects.
-  const std::string md5 = is_delete ? md5_base64(call.body) : std::string();
-  if (!md5.empty()) signable.headers.emplace_back("content-md5", md5);
   call.headers = signable.headers;
   call.headers.emplace_back("Authorization", authorization(signable, credentials, region, date));
 }

@@ -54,6 +54,13 @@ ports::Task<core::Result<void>> S3Store::check_bucket() {
   co_return tl::unexpected<core::Error>(std::move(error));
 }
 
+ports::Task<core::Result<std::optional<core::WallMs>>> S3Store::read_clock() {
+  Request request = request_of(RequestKind::head, "HEAD", "");
+  CO_TRY(const Reply reply, co_await client_.send(std::move(request)));
+  const std::int64_t date_sec = reply.answer.date_sec();  // A refusal has the header too.
+  co_return date_sec > 0 ? std::optional(date_sec * 1'000) : std::nullopt;
+}
+
 ports::Task<std::vector<std::string>> S3Store::find_hazards() {
   std::vector<std::string> lines;
   const auto ask = [this](const char* what) {
@@ -128,6 +135,12 @@ ports::Task<core::Result<Reply>> S3Store::put_whole(std::string key, s3::Fields 
 /// What a creation came to. The token decides whenever the reply does not.
 ports::Task<core::Result<void>> S3Store::settle(std::string key, std::string token, Reply reply) {
   if (reply.meaning == Meaning::done) co_return core::Result<void>();
+  if (reply.answer.status == 501 && !reply.is_ambiguous) {
+    co_return fail(Errc::invalid,
+                   "the object store does not implement conditional writes (If-None-Match): " +
+                       client_.error_of(reply, key).context,
+                   "use another store. For backups, use a directory, and copy that to the bucket");
+  }
   // An upload that is gone was completed, or aborted.
   const bool is_gone = reply.error.code == "NoSuchUpload";
   const bool is_undecided = reply.meaning == Meaning::exists || is_gone || reply.is_ambiguous;

@@ -26,6 +26,9 @@ class S3Store final : public ports::ObjectStore {
   /// Whether the bucket is there and may be used. invalid: no, and why. unavailable: no telling.
   ports::Task<core::Result<void>> check_bucket();
 
+  /// The time in the Date header of a response. None: the store sends no such header.
+  ports::Task<core::Result<std::optional<core::WallMs>>> read_clock();
+
   /// What about this bucket an operator should know: versions that are kept, rules that remove
   /// objects. Lines for the log; empty where the store does not say.
   ports::Task<std::vector<std::string>> find_hazards();

@@ -114,7 +114,7 @@ core::Result<Abandonment> parse(const Invocation& invocation) {
   TRY(const auto epoch, number<std::uint64_t>(invocation.arguments.at(1), "EPOCH"));
   what.life = {core::NodeId{node}, core::Epoch{epoch}};
   TRY(what.meta, parse_meta_url(invocation.flags));
-  TRY(what.is_accepted, invocation.flags.on("i-accept-loss"));
+  TRY(what.is_accepted, invocation.flags.consent("i-accept-loss"));
   TRY(what.is_unreachable, invocation.flags.on("unreachable"));
   TRY(what.node_timeout, invocation.flags.seconds("node-timeout-sec", kShortestWait));
   if (!what.meta.postgres || !what.is_accepted) what.node_timeout = core::Time::zero();

@@ -180,8 +180,8 @@ std::vector<CommandSpec> admin_commands() {
       "  clouduler admin believe-clock\n",
       core::HttpMethod::post));
   commands.back().details =
-      "When it expires streams, a node ignores a jump of its wall clock for an hour. This command "
-      "makes one node use the new time immediately.";
+      "When it deletes data by age, a node ignores a forward jump of its wall clock for an hour. "
+      "This command makes one node use the new time immediately.";
   commands.push_back(question_command(
       "admin failovers", "List recent failovers and the duration of each phase", "/admin/failovers",
       "  # List the failovers that the local node ran\n"

@@ -96,7 +96,7 @@ ports::Task<core::Result<ApiJson>> post_retention_pages(AdminCall& call, std::st
 /// Shows what the request would delete, and carries it out if the operator agrees.
 AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson request) {
   CO_TRY(const bool is_dry_run, call.flags.on("dry-run"));
-  CO_TRY(const bool is_confirmed, call.flags.on("yes"));
+  CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   const bool is_of_stream = request.contains("stream");
   if (is_of_stream) request["dry_run"] = true;
   CO_TRY(const ApiJson preview, co_await post_retention_pages(call, target, request));
@@ -128,11 +128,17 @@ AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson reques
 core::Result<ApiJson> retention_request(const Flags& flags, const std::string& action) {
   const bool is_edit = action == "set" || action == "unset";
   const bool previews = action == "apply" || (is_edit && flags.is_set("stream"));
-  const std::pair<const char*, bool> allowed[] = {
-      {"prefix", action != "show"}, {"topics", action != "show"},   {"stream", is_edit},
-      {"max-age", action == "set"}, {"max-bytes", action == "set"}, {"dry-run", previews}};
+  const std::pair<const char*, bool> allowed[] = {{"prefix", action != "show"},
+                                                  {"topics", action != "show"},
+                                                  {"stream", is_edit},
+                                                  {"max-age", action == "set"},
+                                                  {"max-bytes", action == "set"}};
   for (const auto& [name, is_allowed] : allowed) {
     if (flags.is_set(name) && !is_allowed) return flags.refuse(name, "does not apply to " + action);
+  }
+  TRY(const bool is_dry_run, flags.on("dry-run"));
+  if (is_dry_run && !previews && (action != "show" || flags.is_typed("dry-run"))) {
+    return flags.refuse("dry-run", "does not apply to " + action);
   }
   ApiJson request = ApiJson::object();
   TRY(const bool is_for_topics, flags.on("topics"));
@@ -186,7 +192,7 @@ CommandSpec admin_retention_command() {
                                  "this prefix; / matches all streams"}),
                without_variable({"topics", "", "", "Change or apply the default of Kafka topics"}),
                without_variable({"stream", "NAME", "", "Change one existing stream"}),
-               without_variable({"dry-run", "", "", "Only show what would be deleted"}),
+               dry_run_flag("Only show what would be deleted"),
                without_variable(yes_flag("Change existing streams without asking"))})),
           .examples =
               "  # Let new chats keep 30 days\n"

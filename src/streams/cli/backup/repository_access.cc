@@ -12,6 +12,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "streams/adapters/s3/place.h"
+#include "streams/adapters/store_probe.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/node/repository/repository.h"
@@ -69,6 +70,13 @@ ports::Task<core::Result<std::unique_ptr<ports::ObjectStore>>> open_checked_repo
   }
   ::umask(S_IRWXG | S_IRWXO);
   CO_TRY(auto store, open_objects(location, timers));
+  if (is_s3(location)) {
+    // Concurrent backups and prunes rely on conditional writes.
+    core::Random random(system_random_number());
+    const core::BackoffOptions retries;
+    const std::string folder = "probe/";
+    CO_TRY_VOID(co_await adapters::probe_store(*store, timers, random, retries, folder));
+  }
   if (access == RepositoryAccess::create) {
     drivers::BackupRepository repository(*store);
     CO_TRY_VOID(co_await repository.create());

@@ -8,6 +8,7 @@
 #include "base/core/encoding/size_unit.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/backup/repository_access.h"
+#include "streams/cli/server/object_stores.h"
 #include "streams/cli/stream_commands.h"
 #include "streams/node/repository/backup_pruner.h"
 #include "streams/node/repository/backup_verifier.h"
@@ -183,9 +184,28 @@ int print_prune_result(const drivers::PruneResult& result, bool is_dry_run,
   return call.print(json, text);
 }
 
+/// Pauses deletion by age if the clocks of this machine and of the repository's server differ.
+ports::Task<core::Result<core::PlausibleTime>> compare_with_repository_clock(
+    const RepositoryCall& call, bool is_dry_run) {
+  constexpr core::WallMs kToleranceMs = core::WallMs{5} * 60 * 1'000;
+  CO_TRY(const auto found, co_await read_store_clock(call.location, !is_dry_run, call.timers));
+  const core::WallMs own_ms = call.timers.wall_now();
+  const core::WallMs difference_ms = std::abs(found.value_or(own_ms) - own_ms);
+  if (difference_ms <= kToleranceMs) co_return core::PlausibleTime::exact(own_ms);
+  fmt::print(stderr,
+             "warning: the clocks of this machine and of the repository differ by {}, so no backup "
+             "is deleted by age; correct the wrong clock\n",
+             core::rounded_duration_text(static_cast<std::uint64_t>(difference_ms)));
+  const core::PlausibleTime::Bounds bounds{.earliest_ms = std::min(own_ms, *found),
+                                           .latest_ms = std::max(own_ms, *found),
+                                           .is_exact = false,
+                                           .is_paused = true};
+  co_return core::PlausibleTime(bounds);
+}
+
 ports::Task<core::Result<int>> prune_repository(const RepositoryCall& call,
                                                 drivers::PruneRequest request) {
-  request.now_ms = call.timers.wall_now();
+  CO_TRY(request.now, co_await compare_with_repository_clock(call, request.is_dry_run));
   CO_TRY(const auto result, co_await drivers::prune_backups(call.repository, request));
   co_return print_prune_result(result, request.is_dry_run, call);
 }
@@ -246,7 +266,7 @@ CommandSpec admin_prune_backups_command() {
            {"older-than", "AGE", "", "Delete only backups older than this, such as 30d or 12h"},
            {"drop-cluster", "IDENTITY", "",
             "Delete all backups of this earlier cluster, including its last one"},
-           {"dry-run", "", "", "Show the backups that would be deleted, and change nothing"}}),
+           dry_run_flag("Show the backups that would be deleted, and change nothing")}),
       .examples =
           "  # Show the effect of keeping seven backups\n"
           "  clouduler admin prune-backups --from /mnt/backups/streams --keep 7 --dry-run\n"

@@ -15,6 +15,7 @@
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/serve_options.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/model/plan/retention_plan.h"
 #include "streams/node/repository/backup_restorer.h"
 #include "streams/node/repository/restore_claim.h"
 
@@ -113,7 +114,7 @@ ports::Task<core::Result<void>> check_restore_destination(const RepositoryCall& 
 
 int print_restore_result(const RepositoryCall& call, const RestoreOptions& options,
                          const stream::BackupSummary& backup,
-                         const std::vector<stream::MissingRecords>& missing,
+                         const std::vector<stream::MissingRecords>& missing, std::uint64_t expiring,
                          const drivers::RestoreResult& result) {
   const ServeOptions& destination = options.destination;
   const nlohmann::ordered_json json = {{"backup", backup_json(backup)},
@@ -121,12 +122,20 @@ int print_restore_result(const RepositoryCall& call, const RestoreOptions& optio
                                        {"cluster", core::text_of(result.cluster)},
                                        {"copied_objects", result.copied_objects},
                                        {"copied_bytes", result.copied_bytes},
-                                       {"missing", missing_records_json(missing)}};
+                                       {"missing", missing_records_json(missing)},
+                                       {"expiring_streams", expiring}};
   std::string text = fmt::format(
       "restored backup {}: {} streams, {}, as of {}\nthe new cluster's identity is {}\n", backup.id,
       backup.streams, core::size_text(backup.bytes), stream::utc_text(backup.began_ms),
       core::text_of(result.cluster));
   text += missing_records_text("lost", missing);
+  if (expiring > 0) {
+    text += fmt::format(
+        "warning: {} streams or partitions have records that are past their retention or expiry, "
+        "which the nodes delete when they start. To keep them, start each node with "
+        "--pause-retention\n",
+        expiring);
+  }
   if (destination.meta.postgres) {
     text += fmt::format(
         "next: start the nodes with the same stores and --cluster-id {}, then run `clouduler admin "
@@ -153,10 +162,12 @@ ports::Task<core::Result<int>> restore_from_repository(const RepositoryCall& cal
   const ServeOptions& destination = options.destination;
   ports::Timers& timers = call.timers;
   CO_TRY_VOID(co_await check_restore_destination(call, destination));
-  CO_TRY(auto backup,
-         co_await drivers::load_backup(call.repository, options.backup, options.accepts_loss));
+  CO_TRY(auto backup, co_await drivers::load_backup(call.repository, options.backup,
+                                                    timers.wall_now(), options.accepts_loss));
   const std::vector<stream::MissingRecords> missing = backup.missing;
   const stream::BackupSummary summary = backup.manifest.summary;
+  const std::uint64_t expiring =
+      stream::count_expiring(backup.view, core::PlausibleTime::exact(timers.wall_now()));
 
   CO_TRY_VOID(co_await prove_objects(destination.storage_path, timers));
   CO_TRY(const WritableLog opened, open_writable_log(call.executor, destination.meta));
@@ -167,7 +178,7 @@ ports::Task<core::Result<int>> restore_from_repository(const RepositoryCall& cal
   const drivers::RestorePorts with{call.repository, transfer, *opened.log, *store, timers};
   const drivers::RestoreRequest request = restore_request(options);
   CO_TRY(const auto result, co_await drivers::restore_backup(with, std::move(backup), request));
-  co_return print_restore_result(call, options, summary, missing, result);
+  co_return print_restore_result(call, options, summary, missing, expiring, result);
 }
 
 int run_admin_restore(const Invocation& invocation) {

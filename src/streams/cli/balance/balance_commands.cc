@@ -169,7 +169,7 @@ CommandSpec rebalance_spec() {
           .summary = "Even out streams and traffic across the nodes",
           .arguments = {},
           .flags = admin_flags(
-              {{"dry-run", "", "", "Show the plan without moving any stream"},
+              {dry_run_flag("Show the plan without moving any stream"),
                {"auto", "on|off", "", "Switch automatic balancing on or off, and move nothing now"},
                {"timeout", "DURATION", "1h", "Time after which no further step is started"}}),
           .examples =

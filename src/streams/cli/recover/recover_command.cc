@@ -49,9 +49,9 @@ core::Result<RecoverRequest> parse_recover_request(const Flags& flags) {
   // The directory lock proves that no node has an SQLite file open.
   options.heartbeat_wait = request.places.meta.postgres ? 2 * interval : core::Time::zero();
   options.log_line = [](const std::string& line) { tell("{}\n", line); };
-  TRY(options.accepts_loss, flags.on("i-accept-loss"));
+  TRY(options.accepts_loss, flags.consent("i-accept-loss"));
   TRY(options.is_forced, flags.on("force"));
-  TRY(request.is_confirmed, flags.on("yes"));
+  TRY(request.is_confirmed, flags.consent("yes"));
   TRY(request.is_json, flags.on("json"));
   return request;
 }

@@ -36,6 +36,16 @@ void add_http_samples(std::vector<drivers::Sample>& samples, const adapters::Htt
                           server.buffered()));
 }
 
+void add_memory_samples(std::vector<drivers::Sample>& samples,
+                        const ports::RequestMemory::Stats& stats) {
+  samples.push_back(gauge("request_memory_bytes",
+                          "Bytes of memory that requests and responses hold", stats.held_bytes));
+  samples.push_back(gauge("request_memory_limit_bytes", "The value of --request-memory-bytes",
+                          stats.limit_bytes));
+  samples.push_back(counter("request_memory_evictions_total",
+                            "Stalled requests that were ended to free memory", stats.ended));
+}
+
 void add_kafka_samples(std::vector<drivers::Sample>& samples, const drivers::KafkaHandler& handler,
                        const adapters::FrameServerStats& stats) {
   constexpr std::size_t kMaxLags = 1'000;  // The monitoring system stores a series for each.

@@ -12,6 +12,9 @@ namespace app {
 /// The server's first listener must be that of the streams, and its second the admin listener.
 void add_http_samples(std::vector<drivers::Sample>& samples, const adapters::HttpServer& server);
 
+void add_memory_samples(std::vector<drivers::Sample>& samples,
+                        const ports::RequestMemory::Stats& stats);
+
 void add_kafka_samples(std::vector<drivers::Sample>& samples, const drivers::KafkaHandler& handler,
                        const adapters::FrameServerStats& stats);
 

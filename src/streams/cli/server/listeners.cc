@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/cli/server/take_port.h"
+#include "base/permit/jwt.h"
 #include "streams/protocol/http/answer.h"
 
 namespace app {
@@ -31,6 +32,7 @@ core::HttpResponse admin_closed() {
 Listeners::Listeners(const ServeOptions& options, std::size_t threads,
                      boost::asio::io_context& logic)
     : options_(options),
+      memory_(adapters::make_request_memory(options.request_memory_bytes)),
       stream_gate_(streams_closed, durable::common_headers()),
       admin_gate_(admin_closed, durable::common_headers()) {
   http_ = threads == 0 ? std::make_unique<adapters::HttpServer>(logic)
@@ -59,6 +61,7 @@ core::Result<void> Listeners::listen(const DescriptorPlan& descriptors) {
 
 core::Result<void> Listeners::listen_for_kafka(std::size_t connections) {
   adapters::FrameLimits limits;
+  limits.memory = memory_;
   limits.max_connections = external_kafka_ ? connections / 2 : connections;
   const HostPort& where = *options_.kafka_listen;
   const auto bind_port = [&] {
@@ -93,6 +96,8 @@ adapters::FrameServerStats Listeners::kafka_stats() const {
 core::Result<std::uint16_t> Listeners::take(const HostPort& where, Gate& gate,
                                             std::size_t connections, std::uint64_t max_body) {
   adapters::HttpLimits limits;
+  limits.memory = memory_;
+  if (!options_.jwt_issuers_file.empty()) limits.max_head += permit::kMaxJwtBytes;
   limits.max_body = max_body;
   limits.max_connections = connections;
   const std::string headers(durable::common_headers());

@@ -35,6 +35,7 @@ class Listeners {
   /// The sums over both Kafka listeners. Call this only if Kafka is served.
   adapters::FrameServerStats kafka_stats() const;
 
+  const ports::RequestMemory& memory() const { return *memory_; }
   const adapters::CertificateFiles* certificate() const { return certificate_.get(); }
 
   /// What other nodes and clients are told, to reach this one. Of Kafka's: empty if it is not
@@ -61,6 +62,7 @@ class Listeners {
   const adapters::CertificateFiles* certificate_for(const HostPort& where) const;
 
   const ServeOptions& options_;
+  const std::shared_ptr<ports::RequestMemory> memory_;       // Of all listeners.
   std::unique_ptr<adapters::CertificateFiles> certificate_;  // Null: no TLS.
   Gate stream_gate_;
   Gate admin_gate_;

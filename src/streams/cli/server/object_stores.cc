@@ -2,8 +2,11 @@
 
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <mutex>
@@ -58,6 +61,18 @@ core::Result<std::unique_ptr<adapters::S3Store>> open_bucket(
   options.is_multipart_proven = multipart_flag_of(url);
   return std::make_unique<adapters::S3Store>(
       std::move(place), settings, timers, core::Random(system_random_number()), std::move(options));
+}
+
+/// A network file system dates a new file by the clock of its server.
+std::optional<core::WallMs> file_system_time(const std::string& directory) {
+  std::string path = directory + "/.clock-XXXXXX";
+  const int file = ::mkstemp(path.data());
+  if (file < 0) return std::nullopt;
+  struct stat status {};
+  const bool is_known = ::fstat(file, &status) == 0;
+  ::close(file);
+  ::unlink(path.c_str());
+  return is_known ? std::optional(core::WallMs{status.st_mtim.tv_sec} * 1'000) : std::nullopt;
 }
 
 }  // namespace
@@ -144,6 +159,14 @@ ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& 
     log->info("aborted {} incomplete multipart uploads that were at least a day old", *aborted);
   }
   co_return core::Result<void>();
+}
+
+ports::Task<core::Result<std::optional<core::WallMs>>> read_store_clock(std::string place,
+                                                                        bool may_write,
+                                                                        ports::Timers& timers) {
+  if (!is_s3(place)) co_return may_write ? file_system_time(place) : std::nullopt;
+  CO_TRY(const auto store, open_bucket(place, timers));
+  co_return co_await store->read_clock();
 }
 
 }  // namespace app

@@ -35,4 +35,10 @@ core::Result<std::unique_ptr<ports::ObjectStore>> open_objects_or_empty(const st
 /// left, and logs what an operator should know of it. Nothing to do for a directory.
 ports::Task<core::Result<void>> prove_objects(std::string place, ports::Timers& timers);
 
+/// The time of the server that holds a bucket or a directory. None: it is unknown. A directory's
+/// time is known only if `may_write` allows a temporary file.
+ports::Task<core::Result<std::optional<core::WallMs>>> read_store_clock(std::string place,
+                                                                        bool may_write,
+                                                                        ports::Timers& timers);
+
 }  // namespace app

@@ -48,6 +48,8 @@ std::vector<FlagSpec> storage_flags() {
        "WAL location: file://DIR, chain+file://DIR (a directory shared by all nodes), s3://... or "
        "postgres://...; change it only after a clean shutdown (default: the --storage bucket, or "
        "wal in --data-dir)"},
+      {"pause-retention", "", "",
+       "Delete nothing by age or size on this node, for example to inspect a restored backup"},
       {"erase-within", "DURATION", "24h",
        "Time within which deleted, trimmed and expired records leave the data objects and WALs; at "
        "least 1s, and the same on all nodes"},
@@ -143,6 +145,9 @@ std::vector<FlagSpec> limit_flags() {
   return {
       {"max-body-bytes", "BYTES", "10MiB",
        "Maximum size of a request body, up to 128MiB; larger requests get status 413"},
+      {"request-memory-bytes", "BYTES", "",
+       "Memory for all HTTP and Kafka requests and responses in progress (default: 512MiB, or 8 "
+       "times --max-body-bytes if that is more)"},
       {"max-answer-bytes", "BYTES", "",
        "Approximate maximum size of one read response, useful behind a CDN (default: no limit)"},
       {"backlog-bytes", "BYTES", "4GiB",

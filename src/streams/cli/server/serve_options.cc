@@ -7,6 +7,7 @@
 #include <limits>
 #include <string_view>
 
+#include "base/adapters/http/server.h"
 #include "base/cli/server/log_lines.h"
 #include "base/core/encoding/duration.h"
 #include "streams/adapters/postgres/place.h"
@@ -197,6 +198,16 @@ core::Result<void> parse_limits(const Flags& flags, ServeOptions& options) {
                     "stored and a stored append is limited to 1 GiB",
                     durable::kLargestBody));
   }
+  // Small JSON messages grow sixfold when they are stored, and by a third more in base64.
+  const std::uint64_t largest_request = 8 * options.max_body_bytes;
+  options.request_memory_bytes = std::max(adapters::kDefaultRequestMemoryBytes, largest_request);
+  if (flags.is_set("request-memory-bytes")) {
+    TRY(options.request_memory_bytes, flags.bytes("request-memory-bytes", 16 << 20, kMost));
+  }
+  if (options.request_memory_bytes < largest_request) {
+    return flags.refuse("request-memory-bytes", "must be at least 8 times --max-body-bytes (" +
+                                                    flags.text("max-body-bytes") + ")");
+  }
   if (!flags.text("max-answer-bytes").empty()) {
     TRY(options.max_answer_bytes, flags.bytes("max-answer-bytes", 64 << 10, 64 << 20));
   }
@@ -257,6 +268,7 @@ core::Result<void> parse_compaction(const Flags& flags, ServeOptions& options) {
     return flags.refuse("compaction-rate", "must be at least 64KiB per second, or 0 for no limit");
   }
   TRY(options.compaction_interval, flags.seconds("compaction-interval", 10ms));
+  TRY(options.is_retention_paused, flags.on("pause-retention"));
   TRY(options.erase_within, flags.seconds("erase-within", 1s));
   return {};
 }

@@ -86,6 +86,7 @@ struct ServeOptions {
 
   std::optional<std::size_t> network_threads;  // None: see network_threads() in stream_node.cc.
   std::size_t max_body_bytes = 0;
+  std::uint64_t request_memory_bytes = 0;
   std::size_t max_answer_bytes = 0;  // Of a read that does not wait; 0: no limit.
   std::size_t log_cache_bytes = 0;
   std::size_t block_cache_bytes = 0;
@@ -105,6 +106,7 @@ struct ServeOptions {
   std::uint64_t compaction_bytes_per_s = 0;
   core::Time compaction_interval{};
   core::Time erase_within{};
+  bool is_retention_paused = false;
   std::string phase_file;                                // Empty: none.
   std::uint32_t newest_format = cluster::kNewestFormat;  // That this build reads, or pretends to.
   std::string log_level;                                 // trace, debug, info, warn or error.

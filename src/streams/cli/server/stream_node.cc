@@ -70,6 +70,7 @@ drivers::EngineOptions engine_options(const ServeOptions& options, std::size_t b
   engine.cleaner.bytes_per_s = options.compaction_bytes_per_s;
   engine.cleaner.interval = options.compaction_interval;
   engine.erase_within = options.erase_within;
+  engine.is_retention_paused = options.is_retention_paused;
   return engine;
 }
 
@@ -79,6 +80,7 @@ drivers::ServeOptions serving_options(const ServeOptions& options, const drivers
   serving.sse_max_duration = options.sse_max_duration;
   serving.sse_heartbeat = options.sse_heartbeat;
   serving.max_answer = options.max_answer_bytes;
+  serving.feed_bytes = options.request_memory_bytes / 4;
   serving.roots = durable::StreamRoots(options.stream_prefixes);
   serving.seed = draw_from_system();
   serving.topic_refusal = [&engine](const std::string& name, std::size_t bytes) {
@@ -380,6 +382,7 @@ void StreamNode::make_admin() {
     const auto end = std::back_inserter(samples);
     std::ranges::move(process_samples(), end);
     add_http_samples(samples, listeners_.http());
+    add_memory_samples(samples, listeners_.memory().stats());
     std::ranges::move(access_samples(doorkeeper_.book(), listeners_.certificate()), end);
     if (kafka_handler_) add_kafka_samples(samples, *kafka_handler_, listeners_.kafka_stats());
   };

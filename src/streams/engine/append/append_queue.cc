@@ -63,7 +63,7 @@ AppendQueue::Submission AppendQueue::submit(ActiveStream& stream, stream::Append
   entry.stream = stream.id;
   entry.epoch = stream.epoch;
   entry.base = entry.end = stream.assigned;
-  entry.at_ms = context_.now_ms();  // Producers expire by this time, so it must not jump (P16).
+  entry.at_ms = context_.now().provisional_date_ms();  // See forget_idle_producers().
   if (after_ms != 0 && entry.at_ms <= after_ms) entry.at_ms = after_ms + 1;
   entry.identity = {std::move(request.producer), std::move(request.stream_seq)};
   entry.kind = closes ? stream::WalEntryKind::append_close : stream::WalEntryKind::append;

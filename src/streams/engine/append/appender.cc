@@ -119,7 +119,9 @@ core::Result<stream::AppendDecision> Appender::decide(const Target& target,
   facts.tail = stream.assigned;
   facts.ended = stream.assigned_end ? &*stream.assigned_end : nullptr;
   facts.producers = &stream.producers;
-  facts.producers_since_ms = context_.producers_since(stream.producers);
+  if (!stream.producers.empty()) {
+    facts.producers_since_ms = context_.producers_since(stream.producers.newest_ms());
+  }
   if (stream.producers.has_loss()) facts.losses_since_ms = context_.losses_since();
   facts.unreliable_until_ms = unreliable_until_ms(*target.found.row);
   facts.deleted = target.found.row->deleted;

@@ -49,7 +49,7 @@ std::optional<FoundStream> StreamFinder::find(stream::ViewPtr view, const std::s
   const stream::StreamRow* row = view->find(*id);
   if (row == nullptr) return std::nullopt;
   const bool can_expire = !row->deleted && (row->config.ttl_s || row->config.expires_at_ms);
-  const bool is_over = can_expire && context_.expiry.is_expired(*id, *row, context_.now_ms());
+  const bool is_over = can_expire && context_.expiry.is_expired(*id, *row, context_.now());
   return FoundStream{*id, row, std::move(view), is_over};
 }
 
@@ -140,7 +140,7 @@ void StreamFinder::drop(core::StreamId id) {
 /// Has no effect if the stream was used or deleted meanwhile, so the caller must look again.
 ports::Task<core::Result<void>> StreamFinder::expire(core::StreamId id) {
   const stream::ViewPtr before = context_.view();
-  CO_TRY(const cmdlog::Outcome outcome, co_await expire_stream(context_, id, context_.now_ms()));
+  CO_TRY(const cmdlog::Outcome outcome, co_await expire_stream(context_, id));
   if (outcome.verdict == cmdlog::Verdict::not_live) {
     co_return core::fail(
         core::Errc::fenced,

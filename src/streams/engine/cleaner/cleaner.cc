@@ -100,7 +100,7 @@ ports::Task<void> Cleaner::look_at(core::StreamId id, Watched& watched) {
   watched.request = request;
   measure(id, watched);
   const core::Offset unreadable_end = CleanerIo(context_, id).last_unreadable().end;
-  const auto plan = stream::plan_cleaning(*view, id, context_.now_ms(), unreadable_end);
+  const auto plan = stream::plan_cleaning(*view, id, context_.now(), unreadable_end);
   view.reset();
   core::Time pause = context_.options.cleaner.interval;
   if (plan && plan->is_due) {
@@ -142,11 +142,11 @@ ports::Task<core::Result<bool>> Cleaner::clean(core::StreamId id) {
   CleanerIo io(context_, id);
   // An operator may have repaired an object just before the request.
   if (request != core::Index{}) co_await io.notice_repairs();
-  const core::WallMs started_ms = context_.now_ms();
+  const core::PlausibleTime started = context_.now();
   for (bool is_first = true;; is_first = false) {
     const CleanerIo::Unreadable unreadable = io.last_unreadable();
     std::optional<stream::CleanerPlan> plan =
-        stream::plan_cleaning(*context_.view(), id, started_ms, unreadable.end);
+        stream::plan_cleaning(*context_.view(), id, started, unreadable.end);
     if (!plan) co_return false;
     // An unreadable record may have the key of any tombstone.
     CHECK(unreadable.end == 0 || (plan->floor >= unreadable.end && plan->expired_end == 0));

@@ -44,7 +44,7 @@ MemoryShares memory_shares(const EngineOptions& options, std::size_t largest_ext
 
 std::optional<core::WallMs> newest_cleanable_ms(const stream::CleanerPlan& plan) {
   if (plan.rules.min_lag_ms == 0) return std::nullopt;
-  return plan.now_ms - plan.rules.min_lag_ms;
+  return plan.lag_cutoff_ms;
 }
 
 ports::Task<core::Result<void>> commit_run(RunCommitter& committer, stream::FilteredRun& run,
@@ -94,7 +94,7 @@ ports::Task<core::Result<CleanerPass::End>> CleanerPass::run() {
   CO_TRY(stream::PassResult result, co_await filter_records(committer));
   result.is_partial = is_partial;
   plan_.seen.revision = committer.revision();
-  CO_TRY_VOID(co_await finish(stream::finish_cleaning(plan_, result, context_.now_ms())));
+  CO_TRY_VOID(co_await finish(stream::finish_cleaning(plan_, result, context_.now())));
   context_.cleaner_stats.passes += 1;
   co_return is_partial ? End::partial : End::complete;
 }

@@ -1,7 +1,6 @@
 #include "streams/engine/lifecycle/caretaker.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,6 +8,7 @@
 
 #include "base/core/encoding/duration.h"
 #include "base/ports/concurrency.h"
+#include "streams/engine/lifecycle/clock_warnings.h"
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/model/archive/merge_sources.h"
@@ -64,7 +64,7 @@ ports::Task<void> Caretaker::advance_erasure() {
   const std::uint64_t round = compactor_.erasures().round();
   const auto within_ms = static_cast<core::WallMs>(core::ms_of(context_.options.erase_within));
   std::optional<stream::Command> command =
-      stream::plan_erasure(*context_.view(), context_.life, within_ms, context_.now_ms());
+      stream::plan_erasure(*context_.view(), context_.life, within_ms, context_.now().date_ms());
   if (!command && round == searched_round_) {
     const bool is_complete = co_await compactor_.erasures().is_round_complete();
     if (is_complete) command = stream::FinishErasure{context_.life, round};
@@ -86,9 +86,14 @@ void Caretaker::settle_doubts() {
 
 ports::Task<void> Caretaker::watch_streams() {
   const stream::ViewPtr view = context_.view();
+  const core::PlausibleTime now = context_.now();
+  // A jump of the clock changes when each stream is due.
+  if (std::exchange(clock_jumps_, context_.clock.jumps()) != context_.clock.jumps()) {
+    next_unwatched_ = core::StreamId{1};
+  }
   for (auto at = view->streams.from(next_unwatched_); at != std::default_sentinel; ++at) {
     const auto [id, row] = *at;
-    context_.expiry.watch(id, row);
+    context_.expiry.watch(id, row, now);
     if (slice_.is_full()) co_await slice_.pause();
   }
   next_unwatched_ = view->next_stream;
@@ -97,18 +102,18 @@ ports::Task<void> Caretaker::watch_streams() {
 ports::Task<void> Caretaker::expire_due() {
   co_await watch_streams();
   const stream::ViewPtr before = context_.view();
-  const core::WallMs now = context_.now_ms();
+  const core::PlausibleTime now = context_.now();
   doubt_clock();
-  if (!context_.clocks.apart().empty()) context_.expiry.assume_used(now);
+  if (context_.clock.is_disputed()) context_.expiry.assume_used(now);
   const std::vector<core::StreamId> due = context_.expiry.due(*before, now, kStreamsPerPass);
   for (std::size_t at = 0; at < due.size();) {
     const stream::ViewPtr view = context_.view();
     std::vector<core::StreamId> over;
     for (; at < due.size() && over.size() < kExpiredAtOnce; ++at) {
-      if (may_expire(*view, due[at], now)) over.push_back(due[at]);
+      if (may_expire(*view, due[at])) over.push_back(due[at]);
     }
     if (over.empty()) continue;
-    const auto outcomes = co_await expire_streams(context_, over, now);
+    const auto outcomes = co_await expire_streams(context_, over);
     if (!outcomes) co_return;
     for (std::size_t i = 0; i < over.size(); ++i) {
       if ((*outcomes)[i].holds()) forget_stream(context_, *view, over[i]);
@@ -116,10 +121,11 @@ ports::Task<void> Caretaker::expire_due() {
   }
 }
 
-bool Caretaker::may_expire(const stream::View& view, core::StreamId id, core::WallMs now) const {
+bool Caretaker::may_expire(const stream::View& view, core::StreamId id) const {
   const stream::StreamRow* row = view.find(id);
   if (row == nullptr || row->deleted || !context_.owns(*row)) return false;
-  if (context_.expiring.contains(id) || !context_.expiry.is_expired(id, *row, now)) return false;
+  if (context_.expiring.contains(id)) return false;
+  if (!context_.expiry.is_expired(id, *row, context_.now())) return false;
   const ActiveStream* stream = context_.active.find(id);
   return stream == nullptr || !stream->undo;  // Else an append is under way.
 }
@@ -128,16 +134,12 @@ bool Caretaker::may_expire(const stream::View& view, core::StreamId id, core::Wa
 void Caretaker::doubt_clock() {
   const core::WallMs doubted = context_.clock.doubted();
   const bool is_news = (doubted != 0) != (doubted_ != 0);
+  // A second jump forward may show that the uses since the first one were dated too early.
+  if (doubted_ > 0 && doubted > doubted_ + cluster::ExpiryClock::kSlewed)
+    context_.assume_all_used();
   doubted_ = doubted;
   if (!is_news) return;
-  context_.log_line(
-      doubted == 0
-          ? std::string("the wall clock is trusted again")
-          : "the wall clock jumped by " +
-                core::rounded_duration_text(static_cast<std::uint64_t>(std::abs(doubted))) +
-                (doubted > 0 ? " forward" : " backward") +
-                "; stream expiry ignores the new time until the clock has been stable for an hour, "
-                "or until you run `clouduler admin believe-clock`");
+  context_.log_line(doubted == 0 ? "the wall clock is trusted again" : clock_jump_warning(doubted));
 }
 
 /// Reservations that nobody uploads for: of this life, which nobody else can tell, if the answer to

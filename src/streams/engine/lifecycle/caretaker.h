@@ -36,7 +36,7 @@ class Caretaker {
 
  private:
   ports::Task<void> expire_due();
-  bool may_expire(const stream::View& view, core::StreamId id, core::WallMs now) const;
+  bool may_expire(const stream::View& view, core::StreamId id) const;
   void doubt_clock();
   ports::Task<void> give_up_reservations();
   ports::Task<void> remove_orphans();
@@ -57,6 +57,7 @@ class Caretaker {
   core::ObjectId next_doomed_{};      // They go round: what cannot be removed holds up no other.
   core::WallMs doubted_ = 0;          // A jump of the clock that was logged.
   std::uint64_t searched_round_ = 0;  // The erasure round of the last search for orphans.
+  std::uint64_t clock_jumps_ = 0;     // When the streams were last watched.
   core::Time next_failure_line_{0};
   core::Time next_removal_{0};
   bool is_running_ = false;

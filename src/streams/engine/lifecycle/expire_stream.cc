@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "streams/model/state/lifetime.h"
+
 namespace drivers {
 
 Doubt doubt_of(const stream::View& before, core::StreamId id, bool is_expiry) {
@@ -24,13 +26,17 @@ bool may_yet_expire(const EngineContext& context, core::StreamId id) {
 }
 
 ports::Task<core::Result<std::vector<cmdlog::Outcome>>> expire_streams(
-    EngineContext& context, std::vector<core::StreamId> streams, core::WallMs now) {
+    EngineContext& context, std::vector<core::StreamId> streams) {
   const stream::ViewPtr before = context.view();
+  const core::WallMs now_ms = context.now().date_ms();
   std::vector<stream::Command> commands;
   for (const core::StreamId id : streams) {
     context.expiring.insert(id);
-    const core::WallMs touched_ms = before->find(id)->touched_ms;
-    commands.emplace_back(stream::ExpireStream{context.life, id, touched_ms, now});
+    const stream::StreamRow& row = *before->find(id);
+    // The monotonic clock can show that a stream has expired whose last use is dated in the future.
+    const core::WallMs at_ms =
+        row.config.ttl_s ? std::max(now_ms, row.touched_ms + stream::ttl_ms(row)) : now_ms;
+    commands.emplace_back(stream::ExpireStream{context.life, id, row.touched_ms, at_ms});
   }
   const auto outcomes = co_await context.ports.proposer.propose_all(std::move(commands));
   const bool is_unknown = !outcomes && outcomes.error().code == core::Errc::unknown;
@@ -48,8 +54,8 @@ ports::Task<core::Result<std::vector<cmdlog::Outcome>>> expire_streams(
   co_return outcomes;
 }
 
-ports::Task<core::Result<cmdlog::Outcome>> expire_stream(EngineContext& context, core::StreamId id,
-                                                         core::WallMs now) {
+ports::Task<core::Result<cmdlog::Outcome>> expire_stream(EngineContext& context,
+                                                         core::StreamId id) {
   constexpr cmdlog::Outcome kLookAgain{.verdict = cmdlog::Verdict::changed_since};
   if (context.view()->find(id) == nullptr) co_return kLookAgain;
   if (context.expiring.contains(id)) {
@@ -57,7 +63,7 @@ ports::Task<core::Result<cmdlog::Outcome>> expire_stream(EngineContext& context,
     co_return kLookAgain;
   }
   std::vector<core::StreamId> one{id};
-  CO_TRY(const auto outcomes, co_await expire_streams(context, std::move(one), now));
+  CO_TRY(const auto outcomes, co_await expire_streams(context, std::move(one)));
   co_return outcomes.front();
 }
 
@@ -66,7 +72,7 @@ ports::Task<core::Result<void>> keep_stream(EngineContext& context, core::Stream
   const stream::ViewPtr view = context.view();
   const stream::StreamRow* row = view->find(id);
   if (!may_yet_expire(context, id) || row == nullptr) co_return core::Result<void>{};
-  const core::WallMs used = std::max(context.now_ms(), row->touched_ms + 1);
+  const core::WallMs used = std::max(context.now().date_ms(), row->touched_ms + 1);
   const stream::Command command =
       stream::TouchStreams{.life = context.life, .streams = {id}, .at_ms = {used}};
   CO_TRY(const cmdlog::Outcome outcome, co_await context.ports.proposer.propose(command));

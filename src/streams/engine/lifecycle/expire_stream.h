@@ -7,16 +7,15 @@
 
 namespace drivers {
 
-/// Has the command log delete streams whose time is up by `now`, all at once; refused for those
+/// Has the command log delete streams whose time is up, all at once; refused for those
 /// that the log heard a use of meanwhile. Until it has answered, appends to them wait
 /// (EngineContext::expiring): an acknowledged one must not go with its stream. unknown: it may
 /// happen yet, see `keep_stream`. The streams are there, and none of them is being expired already.
 ports::Task<core::Result<std::vector<cmdlog::Outcome>>> expire_streams(
-    EngineContext& context, std::vector<core::StreamId> streams, core::WallMs now);
+    EngineContext& context, std::vector<core::StreamId> streams);
 
 /// The same for one. If somebody else has asked already: returns once that is settled.
-ports::Task<core::Result<cmdlog::Outcome>> expire_stream(EngineContext& context, core::StreamId id,
-                                                         core::WallMs now);
+ports::Task<core::Result<cmdlog::Outcome>> expire_stream(EngineContext& context, core::StreamId id);
 
 /// What is remembered of a removal that may happen yet, as long as it may. `before` has the stream;
 /// of it no more is kept than that stream and those that it was forked from, else all rows that

@@ -23,10 +23,34 @@ void Expiry::place(core::StreamId id, Watch& watch, core::WallMs due) {
   by_due_.emplace(due, id);
 }
 
-void Expiry::watch(core::StreamId id, const stream::StreamRow& row) {
+void Expiry::watch(core::StreamId id, const stream::StreamRow& row,
+                   const core::PlausibleTime& now) {
   if (!row.config.ttl_s && !row.config.expires_at_ms) return;
-  const auto [watch, is_new] = watched_.try_emplace(id);
-  if (is_new) place(id, watch->second, deadline(id, row));
+  Watch& watch = watched_[id];
+  if (!knows_idle_time(watch, row)) note_idle(watch, row, now.monotonic());
+  place(id, watch, now.elapsed_ms({}) + remaining_ms(id, row, now));
+}
+
+/// Opening the stream takes one epoch, and a transfer to another node and back takes two.
+bool Expiry::knows_idle_time(const Watch& watch, const stream::StreamRow& row) const {
+  return watch.idle_epoch && row.owner == life_ && row.epoch <= next(*watch.idle_epoch);
+}
+
+void Expiry::note_idle(Watch& watch, const stream::StreamRow& row, core::Time since) const {
+  watch.idle_since = since;
+  watch.idle_epoch = row.owner == life_ ? std::optional(row.epoch) : std::nullopt;
+}
+
+core::WallMs Expiry::remaining_ms(core::StreamId id, const stream::StreamRow& row,
+                                  const core::PlausibleTime& now) const {
+  const core::WallMs by_date = now.until_ms(deadline(id, row));
+  if (!row.config.ttl_s) return by_date;
+  const auto found = watched_.find(id);
+  if (found == watched_.end() || !knows_idle_time(found->second, row)) {
+    return std::min(by_date, std::max(ttl_ms(row), kAgain));  // This life may own it by then.
+  }
+  const core::WallMs idle_ms = now.elapsed_ms(std::max(found->second.idle_since, assumed_at_));
+  return std::clamp<core::WallMs>(ttl_ms(row) - idle_ms, 0, by_date);
 }
 
 void Expiry::forget(core::StreamId id) {
@@ -36,12 +60,14 @@ void Expiry::forget(core::StreamId id) {
   watched_.erase(found);
 }
 
-bool Expiry::touch(core::StreamId id, const stream::StreamRow& row, core::WallMs now) {
+bool Expiry::touch(core::StreamId id, const stream::StreamRow& row,
+                   const core::PlausibleTime& now) {
   if (!row.config.ttl_s) return false;
-  if (is_wrong_) return true;
-  watch(id, row);
+  if (!watched_.contains(id)) watch(id, row, now);
   Watch& watch = watched_.at(id);
-  watch.last = std::max(watch.last, now);
+  note_idle(watch, row, now.monotonic());
+  if (is_wrong_) return true;
+  watch.last = std::max(watch.last, now.date_ms());
   const core::WallMs behind = watch.last - row.touched_ms;
   const bool is_beyond_slack = behind > stream::slack_ms(row, least_slack_ms_);
   if (!watch.is_queued && (behind >= lag_ms(row) || is_beyond_slack)) {
@@ -64,16 +90,18 @@ core::WallMs Expiry::deadline(core::StreamId id, const stream::StreamRow& row) c
   return last_use(id, row) + ttl_ms(row);
 }
 
-bool Expiry::is_expired(core::StreamId id, const stream::StreamRow& row, core::WallMs now) const {
-  if (is_held_ || (!row.config.ttl_s && !row.config.expires_at_ms)) return false;
-  return now >= deadline(id, row);
+bool Expiry::is_expired(core::StreamId id, const stream::StreamRow& row,
+                        const core::PlausibleTime& now) const {
+  if (now.is_paused() || (!row.config.ttl_s && !row.config.expires_at_ms)) return false;
+  return remaining_ms(id, row, now) == 0;
 }
 
-std::vector<core::StreamId> Expiry::due(const stream::View& view, core::WallMs now,
+std::vector<core::StreamId> Expiry::due(const stream::View& view, const core::PlausibleTime& now,
                                         std::size_t limit) {
   std::vector<core::StreamId> found;
-  for (std::size_t looks = 0; !is_held_ && looks < limit; ++looks) {
-    if (by_due_.empty() || by_due_.begin()->first > now) break;
+  const core::WallMs monotonic_ms = now.elapsed_ms({});
+  for (std::size_t looks = 0; !now.is_paused() && looks < limit; ++looks) {
+    if (by_due_.empty() || by_due_.begin()->first > monotonic_ms) break;
     const core::StreamId id = by_due_.begin()->second;
     const stream::StreamRow* row = view.find(id);
     if (row == nullptr || row->deleted) {
@@ -81,9 +109,11 @@ std::vector<core::StreamId> Expiry::due(const stream::View& view, core::WallMs n
       continue;
     }
     // It was used since, or it is due.
-    const core::WallMs due = deadline(id, *row);
-    if (due <= now) found.push_back(id);
-    place(id, watched_.at(id), std::max(due, now + kAgain));
+    Watch& watch = watched_.at(id);
+    if (!knows_idle_time(watch, *row)) note_idle(watch, *row, now.monotonic());
+    const core::WallMs left_ms = remaining_ms(id, *row, now);
+    if (left_ms == 0) found.push_back(id);
+    place(id, watch, monotonic_ms + std::max(left_ms, kAgain));
   }
   return found;
 }

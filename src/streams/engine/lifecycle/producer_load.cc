@@ -30,7 +30,8 @@ stream::ProducerTable lost_table(EngineContext& context, const stream::StreamRow
   stream::ProducerLoss loss;
   // What is in an object was appended by the time that its id was reserved, or moments later.
   const stream::ObjectRow* object = context.view()->objects.find(row.extents.back().object);
-  loss.at_ms = object != nullptr ? object->reserved_ms : context.now_ms();
+  const core::WallMs now_ms = context.now().date_ms();
+  loss.at_ms = object != nullptr ? std::min(object->reserved_ms, now_ms) : now_ms;
   loss.newest_ms = row.extents.front().newest_ms;
   for (const stream::Extent& extent : row.extents) {
     loss.newest_ms = std::max(loss.newest_ms, extent.newest_ms);
@@ -149,6 +150,19 @@ ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, co
   table->take_later(active.producers);
   active.producers = std::move(*table);
   co_return core::Result<void>{};
+}
+
+void forget_idle_producers(EngineContext& context, core::StreamId id, stream::ProducerTable& table,
+                           core::WallMs newest_ms) {
+  if (table.empty()) return;
+  table.forget_before(context.producers_since(newest_ms));
+  table.forget_loss_before(context.losses_since());
+  const core::WallMs corrected_ms = context.now().corrected(table.newest_ms());
+  if (corrected_ms == table.newest_ms()) return;
+  // After such a loss, the dates show which producers have begun a new epoch.
+  const stream::StreamRow* row = context.view()->find(id);
+  if (row != nullptr && row->loss && !row->loss->has_exact_producers) return;
+  table.limit_dates(corrected_ms);
 }
 
 }  // namespace drivers

@@ -27,4 +27,9 @@ ports::Task<core::Result<void>> prefetch_producers(EngineContext& context,
 /// Fails only if a retry may help. conflict: the stream was busy. unavailable: the store is.
 ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, core::StreamId id);
 
+/// Drops the expired producers of a stream whose newest durable append has the date `newest_ms`,
+/// and corrects dates in the future.
+void forget_idle_producers(EngineContext& context, core::StreamId id, stream::ProducerTable& table,
+                           core::WallMs newest_ms);
+
 }  // namespace drivers

@@ -157,7 +157,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
     command.name = request.name;
     command.config = request.config;
     command.retention = request.retention;
-    command.at_ms = context_.now_ms();
+    command.at_ms = context_.now().date_ms();
     stream::FramedBatch content = request.content;
     if (request.fork) {
       const auto status = co_await resolve_fork(request, command, content);
@@ -197,8 +197,9 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::finish_creation(
   stream::ViewPtr view = context_.view();
   const stream::StreamRow* row = view->find(id);
   if (row == nullptr) co_return deleted_during_creation();
-  context_.expiry.watch(id, *row);
-  context_.expiry.touch(id, *row, context_.now_ms());
+  const core::PlausibleTime now = context_.now();
+  context_.expiry.watch(id, *row, now);
+  context_.expiry.touch(id, *row, now);
   if (content.records > 0) {
     stream::AppendRequest append;
     append.content_type = row->config.content_type;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/drivers/slice.h"
+#include "streams/engine/context.h"
 #include "streams/engine/read/size_search.h"
 #include "streams/model/retention/retention_rules.h"
 
@@ -38,9 +39,15 @@ ports::Task<bool> TopicRetention::trim_all_due() {
 /// A later round repeats any command that fails or is rejected.
 ports::Task<void> TopicRetention::round() {
   if (local_.view()->topics.empty() && local_.view()->retained.empty()) co_return;
-  const core::WallMs now = local_.now_ms();
-  stream::RetentionPlan plan =
-      stream::plan_retention(*local_.view(), local_.life(), from_, kPartitionsPerRound, now);
+  const core::PlausibleTime now = local_.now();
+  stream::RetentionMemory& memory = local_.context().retention_memory;
+  if (from_ == stream::RetentionPlace{}) memory.forget_deleted(*local_.view());
+  stream::RetentionPlan plan = stream::plan_retention(*local_.view(), local_.life(), from_,
+                                                      kPartitionsPerRound, now, memory);
+  if (local_.options().is_retention_paused) {
+    plan.trims.clear();
+    plan.cuts.clear();
+  }
   from_ = plan.next;
   std::vector<stream::Command> commands;
   commands.reserve(plan.trims.size() + 1);
@@ -49,7 +56,8 @@ ports::Task<void> TopicRetention::round() {
   }
   // Records that come to lie in data objects meanwhile are committed behind this in the log.
   if (!plan.undated.empty()) {
-    commands.emplace_back(stream::DateStreams{local_.life(), std::move(plan.undated), now});
+    commands.emplace_back(
+        stream::DateStreams{local_.life(), std::move(plan.undated), now.date_ms()});
   }
   const auto outcomes = co_await local_.proposer().propose_all(std::move(commands));
   if (!outcomes) has_missed_trim_ = true;

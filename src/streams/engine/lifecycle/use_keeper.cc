@@ -57,7 +57,7 @@ ports::Task<core::Result<void>> UseKeeper::mark() {
 }
 
 ports::Task<void> UseKeeper::save() {
-  if (context_.lacks_uses && context_.clocks.apart().empty()) {
+  if (context_.lacks_uses && !context_.clock.is_disputed()) {
     co_await save_all();
     co_return;
   }
@@ -66,7 +66,7 @@ ports::Task<void> UseKeeper::save() {
   }
   // Others must know this node's clock before anything expires.
   const bool is_first = context_.options.is_log_shared && !has_told_;
-  const core::WallMs since_told = std::abs(context_.now_ms() - context_.told_ms());
+  const core::WallMs since_told = std::abs(context_.report_ms() - context_.told_ms());
   const bool is_recent = since_told < cluster::ClockComparison::kTellAgain;
   const bool is_told = !is_first && is_recent;
   if (context_.expiry.has_unsaved() || !is_told) (void)co_await saves_.ask();
@@ -87,7 +87,7 @@ ports::Task<core::Result<void>> UseKeeper::save_some() {
 }
 
 ports::Task<core::Result<void>> UseKeeper::tell(stream::TouchStreams uses) {
-  uses.told_ms = context_.now_ms();
+  uses.told_ms = context_.report_ms();
   const stream::Command command = std::move(uses);
   CO_TRY_VOID(co_await context_.ports.proposer.propose(command));
   has_told_ = true;
@@ -104,7 +104,7 @@ ports::Task<core::Result<void>> UseKeeper::save_all() {
   }
   // What was used meanwhile.
   while (context_.lacks_uses && context_.expiry.has_unsaved()) CO_TRY_VOID(co_await saves_.ask());
-  if (!context_.clocks.apart().empty()) co_return core::Result<void>{};  // More go unnoted.
+  if (context_.clock.is_disputed()) co_return core::Result<void>{};  // More go unnoted.
   context_.mark.reset();
   has_given_up_ = false;
   if (std::exchange(context_.lacks_uses, false)) context_.upload_wanted.notify_all();

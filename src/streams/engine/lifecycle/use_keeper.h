@@ -27,7 +27,7 @@ class UseKeeper {
 
   /// Restarts the stream's TTL. Returns true if keep() must succeed before the request is answered.
   bool note_use(core::StreamId id, const stream::StreamRow& row) {
-    return row.config.ttl_s && context_.expiry.touch(id, row, context_.now_ms()) && !is_marked();
+    return row.config.ttl_s && context_.expiry.touch(id, row, context_.now()) && !is_marked();
   }
 
   /// Returns once a crash forgets no use that was noted before. Where neither log takes anything, a

@@ -29,7 +29,7 @@ bool has_other_wal_place(const cluster::Nodes& nodes, const core::WalPlace& plac
 ports::Task<core::Result<void>> record_time(EngineContext& context) {
   if (context.options.is_log_shared) co_return core::Result<void>{};
   const stream::Command now = stream::TouchStreams{
-      .life = context.life, .streams = {}, .at_ms = {}, .told_ms = context.now_ms()};
+      .life = context.life, .streams = {}, .at_ms = {}, .told_ms = context.report_ms()};
   auto told = co_await context.ports.proposer.propose(now);
   if (told) co_return core::Result<void>{};
   // The command is safe to repeat.

@@ -61,7 +61,8 @@ ports::Task<core::Result<void>> Compactor::erase_removed_records() {
 }
 
 /// Moves all live extents out of the object. Those of compacted partitions get an object of their
-/// own, so that their next cleaning does not move the other streams again.
+/// own, so that their next cleaning does not move the other streams again. So do those of
+/// large streams.
 ports::Task<core::Result<void>> Compactor::evacuate(core::ObjectId object) {
   std::vector<core::ObjectId> objects(1, object);
   CO_TRY(std::vector<stream::StreamRewrite> all, co_await rewrites(std::move(objects)));
@@ -74,7 +75,10 @@ ports::Task<core::Result<void>> Compactor::evacuate(core::ObjectId object) {
     if (slice_.is_full(kStepsPerRead)) co_await slice_.pause();
   }
   if (!compacted.empty()) CO_TRY_VOID(co_await merge(std::move(compacted)));
-  if (!others.empty()) CO_TRY_VOID(co_await merge(std::move(others)));
+  auto groups = stream::group_by_stream_size(*view, std::move(others));
+  for (std::vector<stream::StreamRewrite>& group : groups) {
+    CO_TRY_VOID(co_await merge(std::move(group)));
+  }
   co_return core::Result<void>{};
 }
 

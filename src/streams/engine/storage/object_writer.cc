@@ -16,7 +16,8 @@ constexpr std::uint64_t kComparedAtOnce = 4u << 20;
 
 ports::Task<core::Result<core::ObjectId>> ObjectWriter::reserve() {
   CO_TRY_VOID(co_await check_store());
-  const stream::Command command = stream::ReserveObjects{context_.life, 1, context_.now_ms()};
+  const stream::Command command =
+      stream::ReserveObjects{context_.life, 1, context_.now().provisional_date_ms()};
   context_.reservations->ask();
   const auto outcome = co_await context_.ports.proposer.propose(command);
   const bool is_reserved = outcome && outcome->holds();

@@ -135,8 +135,7 @@ stream::ProducerTable ObjectPacker::producers_after(const Part& part, const Acti
       if (batch->undo) producers.undo(*batch->undo);
     }
   }
-  producers.forget_before(context_.producers_since(producers));
-  producers.forget_loss_before(context_.losses_since());
+  forget_idle_producers(context_, stream.id, producers, producers.newest_ms());
   return producers;
 }
 

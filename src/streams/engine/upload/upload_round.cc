@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/core/check.h"
+#include "streams/engine/lifecycle/producer_load.h"
 #include "streams/engine/storage/object_writer.h"
 
 namespace drivers {
@@ -202,8 +203,7 @@ ports::Task<void> UploadRound::mark() {
 void UploadRound::forget_producers(ActiveStream& stream) {
   const core::WallMs newest =
       stream.undo ? stream.undo->front().producers.newest_ms : stream.producers.newest_ms();
-  stream.producers.forget_before(newest - context_.options.producer_expiry.count());
-  stream.producers.forget_loss_before(context_.losses_since());
+  forget_idle_producers(context_, stream.id, stream.producers, newest);
 }
 
 }  // namespace drivers

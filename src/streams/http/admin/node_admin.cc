@@ -118,6 +118,9 @@ ports::Task<std::vector<NodeFacts>> NodeAdmin::nodes() {
 
 std::vector<std::string> NodeAdmin::warnings() {
   std::vector<std::string> found = stream::node_warnings(*engine().view());
+  for (std::string& warning : engine().status().retention_warnings()) {
+    found.push_back(std::move(warning));
+  }
   if (node_.failover() == nullptr) return found;
   for (const FailoverReport& report : node_.failover()->reports()) {
     if (report.failure.empty() || engine().view()->nodes.find(report.of) == nullptr) continue;

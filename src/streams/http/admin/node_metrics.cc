@@ -178,7 +178,7 @@ std::vector<Sample> node_samples(Node& node, LossCount& losses) {
       "clouduler_erasure_oldest_pending_seconds",
       "Age of the oldest deletion, trim or expiry whose records may not be erased yet",
       Sample::Kind::gauge,
-      static_cast<double>(stream::erasure_age_ms(view->erasure, engine.now_ms())) / 1'000));
+      static_cast<double>(stream::erasure_age_ms(view->erasure, engine.now().date_ms())) / 1'000));
   if (const auto lost = losses.get(view, engine.executor())) {
     samples.push_back(gauge("given_up_streams",
                             "Streams that may have lost records in an abandoned write-ahead log",

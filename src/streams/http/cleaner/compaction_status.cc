@@ -54,7 +54,8 @@ struct PartitionCompaction {
 PartitionCompaction partition_compaction(const stream::View& view, stream::Partition partition) {
   const stream::StreamRow& row = *partition.row;
   // The time affects only whether a pass is due.
-  const auto plan = stream::plan_cleaning(view, partition.id, row.created_ms);
+  const auto plan =
+      stream::plan_cleaning(view, partition.id, core::PlausibleTime::exact(row.created_ms));
   const bool is_off = stream::compaction_of(view, partition.id) == stream::Compaction::off;
   return {.owner = row.owner.node,
           .start = row.start,

@@ -24,7 +24,7 @@ AdminJson erasure_progress_json(const Engine& engine, const stream::View& view) 
           {"round", state.round},
           {"finished_round", state.finished_round},
           {"pending", state.has_removals || state.is_running()},
-          {"oldest_pending_ms", stream::erasure_age_ms(state, engine.now_ms())},
+          {"oldest_pending_ms", stream::erasure_age_ms(state, engine.now().date_ms())},
           {"waiting_for", waits}};
 }
 
@@ -53,7 +53,7 @@ JsonTask post_erasure(AdminParts& parts, JsonRequest& request) {
   const Engine& engine = *parts.node->engine();
   if (!request.body.empty()) co_return body_must_be("{}");
   CO_TRY_VOID(engine.view()->nodes.cluster.require(stream::feature::kErasure));
-  const stream::Command command = stream::BeginErasure{engine.life(), engine.now_ms()};
+  const stream::Command command = stream::BeginErasure{engine.life(), engine.now().date_ms()};
   CO_TRY(const cmdlog::Outcome outcome, co_await engine.proposer().propose(command));
   if (outcome.holds()) co_return erasure_json(engine);
   co_return core::fail(

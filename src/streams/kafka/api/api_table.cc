@@ -58,23 +58,18 @@ FrameReply encode_produce(const KafkaCall& call, const CheckedProduce& request,
   return reply;
 }
 
-core::Result<kafka::FetchRequest> decode_fetch(const KafkaCall& call) {
-  auto request = kafka::read_fetch(call.body, call.header);
-  if (request) request->max_bytes = call.fetched.allow(request->max_bytes);
-  return request;
-}
-
 auto handle_fetch(const KafkaServices& services, const KafkaCall& call,
                   kafka::FetchRequest& request) {
   FetchClient client;
   if (call.sender != nullptr) client = {std::string(call.sender->name), call.sender->grants};
-  return std::get<FetchService&>(services).fetch(std::move(request), std::move(client));
+  return std::get<FetchService&>(services).fetch(std::move(request), std::move(client),
+                                                 &call.fetched);
 }
 
 FrameReply encode_fetch(const KafkaCall& call, kafka::FetchAnswer& response) {
   FrameReply reply;
   reply.parts = kafka::write_fetch(call.header, std::move(response));
-  call.fetched.charge(reply.parts);
+  call.fetched.attach_to(reply.parts);
   return reply;
 }
 
@@ -235,7 +230,7 @@ constexpr std::array kApiRows{
   ApiRow{{0, "Produce", 0, 11, 9, 3}, rule::Produce{},
     Steps<decode_produce, handle_produce, encode_produce>{}},
   ApiRow{{1, "Fetch", 4, 16, 12}, rule::Fetch{},
-    Steps<decode_fetch, handle_fetch, encode_fetch>{}},
+    Steps<kafka::read_fetch, handle_fetch, encode_fetch>{}},
   ApiRow{{2, "ListOffsets", 1, 8, 6}, rule::Topics<Right::see>{},
     Steps<kafka::read_list_offsets, &OffsetService::list_offsets, kafka::write_list_offsets>{}},
   ApiRow{{3, "Metadata", 0, 12, 9}, rule::Metadata{},

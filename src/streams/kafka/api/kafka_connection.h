@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/core/ids.h"
+#include "base/ports/request_memory.h"
 
 namespace drivers {
 
@@ -16,6 +17,7 @@ struct KafkaConnection {
   KafkaListener listener = KafkaListener::first;
   /// The cluster's live incarnations when an OffsetForLeaderEpoch error was last delayed.
   std::vector<core::Life> lives_at_epoch_error{};
+  ports::MemoryAccount memory{};
 };
 
 }  // namespace drivers

@@ -7,7 +7,6 @@
 #include "streams/kafka/api/api_meter.h"
 #include "streams/kafka/api/kafka_connection.h"
 #include "streams/kafka/api/kafka_sender.h"
-#include "streams/kafka/fetch_room.h"
 #include "streams/model/state/view.h"
 #include "streams/ports/frames.h"
 #include "streams/protocol/kafka/api.h"
@@ -26,9 +25,9 @@ using KafkaServices =
 struct KafkaCall {
   const kafka::RequestHeader& header;
   std::string_view body;
-  const KafkaSender* sender;  // Null on a listener without authentication.
-  std::size_t max_batch;      // Bytes.
-  FetchRoom& fetched;
+  const KafkaSender* sender;   // Null on a listener without authentication.
+  std::size_t max_batch;       // Bytes.
+  ports::MemoryHold& fetched;  // The records of the response.
   KafkaConnection& connection;
 };
 

@@ -167,7 +167,7 @@ void GroupCommits::prevent_reset(const GroupShard& shard, const std::string& gro
                                  kafka::OffsetFetchAnswer::Partition& fetched) const {
   const auto kept = std::chrono::duration_cast<std::chrono::milliseconds>(offsets_kept_);
   if (!shard.lost_groups.contains(group) &&
-      !shard.lost.may_lack_offsets(shards_.wall_now(), kept.count()))
+      !shard.lost.may_lack_offsets(engine_.now(), kept.count()))
     return;
   const stream::ViewPtr view = engine_.view();
   const stream::StreamRow* row = stream::partition_of(*view, topic, fetched.index).row;

@@ -59,10 +59,11 @@ ports::Task<void> GroupJanitor::look_after(GroupShardPtr shard) {
       (void)co_await shards_.store_if_emptied(shard, entry);
     }
     if (!shard->lost.unreadable.empty()) continue;  // The group may have been used since.
-    const auto age_ms = shards_.wall_now() - entry->used_ms;
+    const core::PlausibleTime now = engine_.now();
+    entry->used_ms = now.corrected(entry->used_ms);
     const auto kept_ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_kept);
-    const bool is_old = entry->is_deserted() && age_ms > kept_ms.count() &&
+    const bool is_old = entry->is_deserted() && now.has_aged(entry->used_ms, kept_ms.count() + 1) &&
                         !shard->ledger.offsets(name).has_transactions();
     if (is_old && shard->contains(*entry)) (void)co_await shards_.remove_group(shard, name);
   }

@@ -53,8 +53,8 @@ class GroupShards {
 
   // The inputs of the groups' state machines.
   core::Time now() const { return engine_.timers().now(); }
-  /// The expiry clock, so that a jump of the wall clock deletes no committed offsets.
-  core::WallMs wall_now() const { return engine_.now_ms(); }
+  /// The latest plausible time, so that a jump of the wall clock deletes no committed offsets.
+  core::WallMs wall_now() const { return engine_.now().date_ms(); }
   stream::ConsumerGroup::FindTopics finder() const;
   stream::ConsumerTimes times_of(const std::string& group) const;
 

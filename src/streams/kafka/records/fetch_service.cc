@@ -23,6 +23,10 @@ constexpr core::Time kSlowReadWait = std::chrono::milliseconds(100);
 // A trim or a new leader epoch does not change a stream's tail, so a session looks for them.
 constexpr core::Time kFullPassInterval = std::chrono::seconds(1);
 
+// A fetch that waits for memory, or that holds some while it waits, looks at the budget this often.
+constexpr core::Time kFetchRoomInterval = std::chrono::milliseconds(50);
+constexpr core::Time kFetchEndInterval = std::chrono::milliseconds(250);
+
 // The cost of starting a read, in steps of a slice.
 constexpr std::size_t kStepsPerPartitionRead = 2;
 
@@ -63,8 +67,8 @@ FetchService::FetchService(Engine& engine, RequestWaits& waits, std::size_t max_
       reader_(engine, waits),
       sessions_(engine.executor(), session_numbers(engine)) {}
 
-ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request,
-                                                    FetchClient client) {
+ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request, FetchClient client,
+                                                    ports::MemoryHold* memory) {
   ports::Timers& timers = engine_.timers();
   const Limits limits{
       .min_bytes = positive_size(request.min_bytes),
@@ -74,27 +78,30 @@ ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request,
   const auto begun = sessions_.begin(request, std::move(client), *engine_.view(), timers.now());
   if (!begun) co_return kafka::FetchAnswer{.error = begun.error(), .topics = {}, .leaders = {}};
   FetchSession& session = **begun;
-  for (;;) {
+  ports::MemoryHold unlimited;
+  ports::MemoryHold& records = memory != nullptr ? *memory : unlimited;
+  while (!records.account().is_ended()) {
     const bool is_ending = waits_.is_ending();
-    const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
-    if (!confirmed || is_ending || timers.now() >= session.next_full_pass) {
-      session.set_all_due();
-      session.next_full_pass = timers.now() + kFullPassInterval;
-    }
-    const std::vector<Slot*> due = session.take_due();
-    std::vector<Slot*> unread = due;
-    while (!unread.empty()) unread = co_await read_slots(confirmed, std::move(unread), limits);
-    const Found found = fit_response(due, limits.max_bytes);
+    const Found found = co_await read_due(session, limits, records.account());
     const core::Time deadline =
         limits.wait_end + (found.gap_bytes > 0 ? kGapWaitMargin : core::Time(0));
-    const bool is_done = is_ending || found.has_error || request.min_bytes <= 0 ||
-                         found.bytes - found.gap_bytes >= limits.min_bytes ||
-                         timers.now() >= deadline;
-    if (!is_done || session.is_persistent()) follow(due);
+    const bool is_late = is_ending || timers.now() >= deadline;
+    const bool is_ready = is_late || found.has_error || found.is_full || request.min_bytes <= 0 ||
+                          session.size() == 0 ||
+                          found.ready_bytes >= std::min(limits.min_bytes, limits.max_bytes);
+    const bool has_room = is_ready && records.resize(found.bytes);
+    if (!has_room) {
+      // A waiting fetch keeps no records. It reads them again.
+      records.release();
+      for (Slot* slot : found.slots) limit_fetched(slot->latest, 0);
+    }
+    const bool is_done = has_room || is_late;
+    if (!is_done || session.is_persistent()) follow(found.slots);
     if (is_done) break;
-    while (!session.has_changed() && !waits_.is_ending() && timers.now() < deadline) {
-      co_await ports::first_of(session.until_change(), waits_.until_end(),
-                               timers.sleep_until(deadline));
+    if (is_ready) {
+      co_await await_room(records, found.bytes, deadline);
+    } else {
+      co_await await_change(session, deadline, records.account());
     }
   }
   kafka::FetchAnswer answer = session.take_response(request.is_incremental());
@@ -103,10 +110,55 @@ ports::Task<kafka::FetchAnswer> FetchService::fetch(kafka::FetchRequest request,
   co_return answer;
 }
 
+/// Gives each slot that may have changed its part of the response.
+ports::Task<FetchService::Found> FetchService::read_due(FetchSession& session, Limits limits,
+                                                        ports::MemoryAccount account) {
+  const bool is_ending = waits_.is_ending();
+  const Engine::Confirmation confirmed = co_await engine_.confirm_ownership();
+  const core::Time now = engine_.timers().now();
+  if (!confirmed || is_ending || now >= session.next_full_pass) {
+    session.set_all_due();
+    session.next_full_pass = now + kFullPassInterval;
+  }
+  const ports::MemoryPromise promise(account, limits.max_bytes);
+  limits.max_bytes = promise.bytes();
+  std::vector<Slot*> due = session.take_due();
+  std::vector<Slot*> unread = due;
+  bool is_full = false;
+  while (!unread.empty())
+    unread = co_await read_slots(confirmed, std::move(unread), limits, is_full);
+  Found found = fit_response(due, limits.max_bytes);
+  found.is_full = (found.is_full || is_full) && found.bytes > found.gap_bytes;
+  found.slots = std::move(due);
+  co_return found;
+}
+
+ports::Task<void> FetchService::await_change(FetchSession& session, core::Time deadline,
+                                             ports::MemoryAccount account) {
+  ports::Timers& timers = engine_.timers();
+  const ports::MemoryStall stall(account);
+  while (!session.has_changed() && !waits_.is_ending() && !account.is_ended() &&
+         timers.now() < deadline) {
+    const core::Time wake =
+        account.held_bytes() > 0 ? std::min(deadline, timers.now() + kFetchEndInterval) : deadline;
+    co_await ports::first_of(session.until_change(), waits_.until_end(), timers.sleep_until(wake));
+  }
+}
+
+ports::Task<void> FetchService::await_room(ports::MemoryHold& memory, std::size_t bytes,
+                                           core::Time deadline) {
+  ports::Timers& timers = engine_.timers();
+  const ports::MemoryStall stall(memory.account());
+  while (!waits_.is_ending() && !memory.account().is_ended() && timers.now() < deadline) {
+    co_await timers.sleep_until(std::min(deadline, timers.now() + kFetchRoomInterval));
+    if (memory.resize(bytes)) break;
+  }
+}
+
 /// Reads the slots, in order, for which the response probably has room. Returns the other slots
-/// with records if those reads yield none.
+/// with records if those reads yield none, and otherwise sets `is_full` if there are such slots.
 ports::Task<std::vector<FetchService::Slot*>> FetchService::read_slots(
-    Engine::Confirmation confirmed, std::vector<Slot*> slots, Limits limits) {
+    Engine::Confirmation confirmed, std::vector<Slot*> slots, Limits limits, bool& is_full) {
   const auto reads = std::make_shared<Reads>(engine_.executor());
   std::vector<Slot*> unread;
   std::size_t room = limits.max_bytes;
@@ -130,11 +182,13 @@ ports::Task<std::vector<FetchService::Slot*>> FetchService::read_slots(
     ports::spawn(engine_.executor(), run_read(std::move(read), reads, reads->all.size() - 1));
     (void)slice.is_full(kStepsPerPartitionRead);
   }
-  if (reads->running > 0) co_await await_reads(*reads, limits);
+  if (reads->running > 0) co_await await_reads(*reads, slots, limits);
   for (Reads::Read& read : reads->all) {
     if (read.result) read.slot->latest = std::move(*read.result);
   }
-  if (reads->bytes > 0) unread.clear();
+  // After a read that is still running, the response leaves the other slots for the next fetch.
+  is_full = reads->bytes > 0 && !unread.empty();
+  if (reads->bytes > 0 || reads->running > 0) unread.clear();
   co_return unread;
 }
 
@@ -178,18 +232,33 @@ ports::Task<void> FetchService::run_read(ports::Task<Fetched> read, std::shared_
   reads->changed.notify_all();
 }
 
-ports::Task<void> FetchService::await_reads(Reads& reads, Limits limits) {
+/// A slow read does not delay the session's other partitions beyond the wait time, or once one of
+/// them has new records.
+ports::Task<void> FetchService::await_reads(Reads& reads, const std::vector<Slot*>& slots,
+                                            Limits limits) {
   ports::Timers& timers = engine_.timers();
+  FetchSession& session = slots.front()->session;
   const core::Time slow_at = timers.now() + kSlowReadWait;
+  bool follows_idle = false;
   while (reads.running > 0) {
-    if (reads.required > 0 || reads.bytes == 0) {
+    if (reads.required > 0 || (reads.bytes == 0 && reads.running == session.size())) {
       co_await reads.changed.wait();
       continue;
     }
-    const bool is_enough = reads.bytes >= limits.min_bytes;
-    const core::Time deadline = is_enough ? slow_at : std::max(slow_at, limits.wait_end);
-    if (timers.now() >= deadline) break;
-    co_await ports::first_of(reads.changed.wait(), timers.sleep_until(deadline));
+    if (timers.now() < slow_at) {
+      co_await ports::first_of(reads.changed.wait(), timers.sleep_until(slow_at));
+      continue;
+    }
+    const bool is_enough = reads.bytes >= std::min(limits.min_bytes, limits.max_bytes);
+    if (is_enough || session.has_changed() || timers.now() >= limits.wait_end) break;
+    if (!std::exchange(follows_idle, true)) {
+      std::vector<Slot*> idle = slots;
+      std::erase_if(idle, [](const Slot* slot) { return !slot->is_idle; });
+      follow(idle);
+      continue;
+    }
+    co_await ports::first_of(reads.changed.wait(), session.until_change(),
+                             timers.sleep_until(limits.wait_end));
   }
   reads.is_abandoned = true;
 }
@@ -202,13 +271,20 @@ FetchService::Found FetchService::fit_response(const std::vector<Slot*>& slots,
     Fetched& fetched = slot->latest;
     found.has_error = found.has_error || fetched.error != kafka::ErrorCode::none;
     if (fetched.records.empty()) continue;
-    if (found.bytes > 0) {
-      const std::size_t room = max_bytes - std::min(max_bytes, found.bytes);
-      limit_fetched(fetched, std::min(room, positive_size(slot->wanted.max_bytes)));
-    }
+    const std::size_t own_limit = positive_size(slot->wanted.max_bytes);
+    const std::size_t room = max_bytes - std::min(max_bytes, found.bytes);
+    const std::size_t read_bytes = core::total_size(fetched.records);
+    if (found.bytes > 0) limit_fetched(fetched, std::min(room, own_limit));
     const std::size_t bytes = core::total_size(fetched.records);
     found.bytes += bytes;
-    if (stream::starts_with_gap(fetched.records)) found.gap_bytes += bytes;
+    if (stream::starts_with_gap(fetched.records)) {
+      found.gap_bytes += bytes;
+      continue;
+    }
+    // Kafka fills a limit with a part of the next batch, and counts that part.
+    const bool is_cut = fetched.has_more || bytes < read_bytes;
+    found.ready_bytes += is_cut ? std::max(bytes, own_limit) : bytes;
+    found.is_full = found.is_full || (is_cut && room <= own_limit);
   }
   return found;
 }

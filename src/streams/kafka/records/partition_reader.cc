@@ -239,6 +239,8 @@ ports::Task<Fetched> PartitionReader::fetch_one(Engine::Confirmation confirmed, 
     co_return co_await fetch_one(confirmed, std::move(topic), wanted, room, is_committed);
   }
   const core::Offset next = fit(told.records, room, true).value_or(*taken);
+  told.has_more =
+      static_cast<std::int64_t>(next) < (is_committed ? told.decided_end : told.high_watermark);
   if (!is_committed) co_return told;
   const core::Offset last = inherited.value_or(read->facts.tail);
   OutcomeReader::Run run{read->facts.id, partition.row->name, told.records, next,

@@ -117,7 +117,7 @@ ports::Task<kafka::ListedTransactions> TransactionCoordinator::list(
     return wanted.empty() || std::find(wanted.begin(), wanted.end(), one) != wanted.end();
   };
   const auto self = static_cast<std::int32_t>(raw(engine_.life().node));
-  const core::WallMs now_ms = engine_.now_ms();
+  const core::WallMs now_ms = engine_.now().date_ms();
   const stream::ViewPtr now = view();
   const std::vector<kafka::Broker> brokers = kafka_brokers(*now);
   for (const auto& [id, row] : now->transactions) {

@@ -70,7 +70,7 @@ stream::Command TransactionCoordinator::next_step(const stream::View& view,
                                   .number = row->number,
                                   .commits = false,
                                   .fences = !goes_on,
-                                  .at_ms = engine_.now_ms()};
+                                  .at_ms = engine_.now().date_ms()};
   }
   return stream::BeginProducer{.life = engine_.life(),
                                .name = *request.transactional_id,
@@ -78,7 +78,7 @@ stream::Command TransactionCoordinator::next_step(const stream::View& view,
                                .epoch = row == nullptr ? 0 : row->epoch,
                                .goes_on = goes_on,
                                .timeout_ms = static_cast<std::uint64_t>(request.timeout_ms),
-                               .at_ms = engine_.now_ms()};
+                               .at_ms = engine_.now().date_ms()};
 }
 
 ports::Task<kafka::ProducerIdAnswer> TransactionCoordinator::begin(
@@ -151,7 +151,7 @@ ports::Task<ErrorCode> TransactionCoordinator::join_streams(kafka::Transactional
                                 .producer = static_cast<std::uint64_t>(producer.id),
                                 .epoch = static_cast<std::uint32_t>(producer.epoch),
                                 .streams = streams,
-                                .at_ms = engine_.now_ms()};
+                                .at_ms = engine_.now().date_ms()};
     const auto outcome = co_await engine_.proposer().propose(command);
     if (!outcome) co_return ErrorCode::coordinator_not_available;
     if (outcome->holds()) co_return co_await once_durable();
@@ -218,7 +218,7 @@ ports::Task<ErrorCode> TransactionCoordinator::end(kafka::EndTransactionRequest 
                                                            .epoch = row->epoch,
                                                            .number = row->number,
                                                            .commits = request.commits,
-                                                           .at_ms = engine_.now_ms()};
+                                                           .at_ms = engine_.now().date_ms()};
     const auto outcome = co_await engine_.proposer().propose(command);
     if (!outcome) co_return ErrorCode::coordinator_not_available;
     if (outcome->holds()) co_return co_await once_durable();

@@ -42,11 +42,10 @@ core::WallMs zero_if_future(core::WallMs stored_ms, core::WallMs now) {
   return core::is_from_the_future(stored_ms, now) ? 0 : stored_ms;
 }
 
-core::Offset expired_end_of(const std::vector<CleanerPass>& passes, core::WallMs retention_ms,
-                            core::WallMs now) {
+core::Offset expired_end_of(const std::vector<CleanerPass>& passes, core::WallMs cutoff_ms) {
   core::Offset end = 0;
   for (const CleanerPass& pass : passes) {
-    if (now - pass.at_ms >= retention_ms) end = std::max(end, pass.end);
+    if (pass.at_ms <= cutoff_ms) end = std::max(end, pass.end);
   }
   return end;
 }
@@ -62,7 +61,7 @@ void add_pass(std::vector<CleanerPass>& passes, CleanerPass pass, core::WallMs r
   std::erase_if(passes, [&pass](const CleanerPass& one) {
     return core::is_from_the_future(one.at_ms, pass.at_ms);
   });
-  const core::Offset expired = expired_end_of(passes, retention_ms, pass.at_ms);
+  const core::Offset expired = expired_end_of(passes, pass.at_ms - retention_ms);
   const auto is_needed = [expired](const CleanerPass& one) { return one.end >= expired; };
   passes.erase(passes.begin(), std::find_if(passes.begin(), passes.end(), is_needed));
   const std::size_t count = passes.size();
@@ -89,10 +88,12 @@ CleanerBacklog cleaner_backlog(const View& view, core::StreamId id) {
   return backlog_of(row, valid_progress(cleaner_row(row).progress, floor), floor);
 }
 
-std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, core::WallMs now,
+std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id,
+                                         const core::PlausibleTime& time,
                                          core::Offset unreadable_end) {
   if (compaction_of(view, id) != Compaction::on) return std::nullopt;
   const StreamRow& row = *view.find(id);
+  const core::WallMs now = time.date_ms();
   CleanerPlan plan{.stream = id,
                    .rules = cleaner_rules(*settings_of(view, *topic_of(view, row))),
                    .seen = cleaner_row(row),
@@ -104,10 +105,12 @@ std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, co
   const core::Offset stored_from = row.extents.empty() ? row.end : row.extents.front().base;
   plan.from = std::min(std::max(plan.floor, stored_from), row.end);
   plan.dirty_from = std::max(plan.from, progress.end);
-  plan.expired_end = expired_end_of(progress.passes, plan.rules.delete_retention_ms, now);
+  plan.expired_end =
+      expired_end_of(progress.passes, time.cutoff_ms(plan.rules.delete_retention_ms));
   if (unreadable_end > 0) plan.expired_end = 0;
+  plan.lag_cutoff_ms = time.cutoff_ms(plan.rules.min_lag_ms);
   // Trimmed records have lost their ages, and no consumer can read them.
-  plan.aged_end = std::max(row.start, appended_until(row, now - plan.rules.min_lag_ms));
+  plan.aged_end = std::max(row.start, appended_until(row, plan.lag_cutoff_ms));
   plan.backlog = backlog_of(row, progress, plan.floor);
   for (const Extent& extent : row.extents) {
     if (extent.end > plan.from) plan.largest_extent = std::max(plan.largest_extent, extent.bytes);
@@ -119,6 +122,11 @@ std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, co
   const bool is_requested = plan.seen.request != core::Index{};
   plan.may_expire =
       plan.expired_end > plan.from && (is_requested || has_expired_tombstones(plan, progress));
+  // Only another pass replaces a date in the future, which would keep the tombstones until then.
+  if (progress.first_expirable && unreadable_end == 0 && !progress.passes.empty()) {
+    const core::WallMs last_ms = progress.passes.back().at_ms;
+    plan.may_expire = plan.may_expire || time.corrected(last_ms) != last_ms;
+  }
   plan.is_forced = is_requested || plan.may_expire || (is_dirty && waited >= plan.rules.max_lag_ms);
   const bool has_full_segment =
       waited >= plan.rules.segment_ms || plan.backlog.dirty_bytes >= plan.rules.segment_bytes;
@@ -141,7 +149,8 @@ FinishCleaning finish_request(const CleanerPlan& plan) {
 }
 
 FinishCleaning finish_cleaning(const CleanerPlan& plan, const PassResult& result,
-                               core::WallMs now) {
+                               const core::PlausibleTime& time) {
+  const core::WallMs now = time.date_ms();
   CleanerProgress progress = valid_progress(plan.seen.progress, plan.floor);
   progress.floor = plan.floor;
   progress.end = result.end;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/core/plausible_time.h"
 #include "streams/model/cleaner/cleaner_rules.h"
 
 namespace stream {
@@ -27,9 +28,10 @@ struct CleanerPlan {
   CleanerRules rules{};
   CleanerRow seen{};
   core::WallMs now_ms = 0;
-  core::Offset first = 0;  // The first record that the stream or a fork can read.
-  core::Offset floor = 0;  // See fork_floor.
-  core::Offset from = 0;   // The first stored record from `floor` on.
+  core::WallMs lag_cutoff_ms = 0;  // A record with a later timestamp is within the minimum lag.
+  core::Offset first = 0;          // The first record that the stream or a fork can read.
+  core::Offset floor = 0;          // See fork_floor.
+  core::Offset from = 0;           // The first stored record from `floor` on.
   core::Offset dirty_from = 0;
   core::Offset end = 0;  // The end of the uploaded records.
   core::Offset expired_end =
@@ -45,7 +47,8 @@ struct CleanerPlan {
 /// Returns nothing if the stream is not compacted. Unless `unreadable_end` is 0, records before it
 /// are in a damaged object. They may hold any key and any transaction, so the pass begins behind
 /// them and keeps all tombstones and markers.
-std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id, core::WallMs now,
+std::optional<CleanerPlan> plan_cleaning(const View& view, core::StreamId id,
+                                         const core::PlausibleTime& time,
                                          core::Offset unreadable_end = 0);
 
 /// Whether the pass goes on after it has found `dirty_bytes` of cleanable records before `end`.
@@ -61,7 +64,8 @@ struct PassResult {
   bool is_partial = false;  // The pass ran out of memory, and another one follows.
 };
 
-/// The command that records a pass. `now` is the time at which it ended.
-FinishCleaning finish_cleaning(const CleanerPlan& plan, const PassResult& result, core::WallMs now);
+/// The command that records a pass. `time` is when it ended.
+FinishCleaning finish_cleaning(const CleanerPlan& plan, const PassResult& result,
+                               const core::PlausibleTime& time);
 
 }  // namespace stream

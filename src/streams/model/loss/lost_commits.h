@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/core/plausible_time.h"
 #include "streams/model/groups/group_ledger.h"
 #include "streams/model/state/extent.h"
 
@@ -16,8 +17,9 @@ struct LostCommits {
   core::WallMs abandoned_ms = 0;  // When a coordinator last skipped abandoned records; 0: never.
 
   /// Whether a group may lack an offset that it would still have without the loss.
-  bool may_lack_offsets(core::WallMs now, core::WallMs retention_ms) const {
-    return !unreadable.empty() || (abandoned_ms != 0 && now - abandoned_ms <= retention_ms);
+  bool may_lack_offsets(const core::PlausibleTime& now, core::WallMs retention_ms) const {
+    return !unreadable.empty() ||
+           (abandoned_ms != 0 && !now.has_aged(abandoned_ms, retention_ms + 1));
   }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 
 namespace stream {
@@ -149,6 +150,34 @@ bool is_worth_merging(const View& view, const std::vector<StreamRewrite>& rewrit
     largest = std::max(largest, merge_weight(bytes, limits));
   }
   return count_emptied(view, rewrites) >= 2 && 3 * largest <= 2 * total;
+}
+
+std::vector<std::vector<StreamRewrite>> group_by_stream_size(const View& view,
+                                                             std::vector<StreamRewrite> rewrites) {
+  constexpr std::array<std::uint64_t, 2> kSizeClasses{256 << 10, 16 << 20};
+  constexpr std::uint64_t kMinSeparateBytes = 64 << 10;  // Copying less costs less than a request.
+  std::array<std::vector<StreamRewrite>, kSizeClasses.size() + 1> classes;
+  std::array<std::uint64_t, kSizeClasses.size() + 1> moved{};
+  for (StreamRewrite& rewrite : rewrites) {
+    const StreamRow* row = view.find(rewrite.stream);
+    std::uint64_t total = 0;
+    for (const Extent& extent : row == nullptr ? rewrite.from : row->extents) {
+      total += extent.bytes;
+      if (total >= kSizeClasses.back()) break;
+    }
+    const auto index = static_cast<std::size_t>(std::ranges::upper_bound(kSizeClasses, total) -
+                                                kSizeClasses.begin());
+    for (const Extent& extent : rewrite.from) moved[index] += extent.bytes;
+    classes[index].push_back(std::move(rewrite));
+  }
+  std::vector<std::vector<StreamRewrite>> groups;
+  for (std::size_t i = 0; i < classes.size(); ++i) {
+    if (classes[i].empty()) continue;
+    if (groups.empty() || moved[i] >= kMinSeparateBytes) groups.emplace_back();
+    std::ranges::move(classes[i], std::back_inserter(groups.back()));
+    std::ranges::sort(groups.back(), {}, &StreamRewrite::stream);
+  }
+  return groups;
 }
 
 }  // namespace stream

@@ -90,4 +90,9 @@ std::size_t count_emptied(const View& view, const std::vector<StreamRewrite>& re
 bool is_worth_merging(const View& view, const std::vector<StreamRewrite>& rewrites,
                       const CompactionLimits& limits);
 
+/// Divides the rewrites among new objects by the size of their streams, so that erasing a small
+/// stream does not copy a large one again. Groups that would save little stay together.
+std::vector<std::vector<StreamRewrite>> group_by_stream_size(const View& view,
+                                                             std::vector<StreamRewrite> rewrites);
+
 }  // namespace stream

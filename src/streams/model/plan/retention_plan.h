@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "base/core/ids.h"
-#include "base/core/time.h"
+#include "base/core/plausible_time.h"
+#include "streams/model/retention/retention_memory.h"
 #include "streams/model/state/view.h"
 #include "streams/model/topic_settings.h"
 
@@ -17,11 +18,11 @@ namespace stream {
 
 /// Where the partition is to begin by the rules of its topic; never before where it does.
 core::Offset kept_from(const View& view, const StreamRow& row, const TopicRules& rules,
-                       core::WallMs now);
+                       const core::PlausibleTime& now);
 
 /// Whether the log is to note that all the partition has was appended by now (DateStreams): often
 /// enough for its records to be kept a sixteenth longer than they must, and no more often.
-bool wants_age(const StreamRow& row, const TopicRules& rules, core::WallMs now);
+bool wants_age(const StreamRow& row, const TopicRules& rules, const core::PlausibleTime& now);
 
 /// The stream reaches its size limit within `extent`, whose newest `keep_bytes` must stay.
 struct ExtentCut {
@@ -58,7 +59,8 @@ struct RetentionPlan {
 /// Plans the retention of the owner's streams. Looks at `most` partitions of configured topics and
 /// `most` streams with a retention in their row, from `from` on.
 RetentionPlan plan_retention(const View& view, core::Life owner, RetentionPlace from,
-                             std::size_t most, core::WallMs now);
+                             std::size_t most, const core::PlausibleTime& now,
+                             RetentionMemory& memory);
 
 /// Returns the start of the newest of `batches` that, with those after it, has `keep_bytes`.
 /// corrupt: the bytes are no batches.
@@ -73,6 +75,10 @@ struct RetentionEffect {
 /// Estimates what the stream would lose at once if its row had `retention`. Within an extent, all
 /// records count as equally large.
 RetentionEffect estimate_retention(const View& view, const StreamRow& row,
-                                   const StreamRetention& retention, core::WallMs now);
+                                   const StreamRetention& retention,
+                                   const core::PlausibleTime& now);
+
+/// The number of streams that are past their expiry time, or have records past their retention.
+std::uint64_t count_expiring(const View& view, const core::PlausibleTime& now);
 
 }  // namespace stream

@@ -95,6 +95,13 @@ void ProducerTable::forget_loss_before(core::WallMs since_ms) {
   drop_empty_body();
 }
 
+void ProducerTable::limit_dates(core::WallMs latest_ms) {
+  if (body_ == nullptr) return;
+  body_->newest_ms = std::min(body_->newest_ms, latest_ms);
+  if (body_->loss) body_->loss->at_ms = std::min(body_->loss->at_ms, latest_ms);
+  for (auto& [id, state] : body_->producers) state.at_ms = std::min(state.at_ms, latest_ms);
+}
+
 const std::optional<std::string>& ProducerTable::stream_seq() const {
   return body_ == nullptr ? kNone : body_->stream_seq;
 }

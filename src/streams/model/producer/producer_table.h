@@ -88,6 +88,8 @@ class ProducerTable {
   void forget_before(core::WallMs since_ms);
   /// Drops what find_loss() no longer finds.
   void forget_loss_before(core::WallMs since_ms);
+  /// Replaces each later date by `latest_ms`.
+  void limit_dates(core::WallMs latest_ms);
   const std::optional<std::string>& stream_seq() const;
 
   /// Calls `visit(id, state)` for each producer.

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/core/plausible_time.h"
 #include "streams/model/repository/manifest.h"
 
 namespace stream {
@@ -22,13 +23,14 @@ struct BackupCatalog {
   std::vector<RepositoryProblem> unreadable;
 };
 
-/// The ID of the backup to restore when the operator has named none.
+/// The ID of the backup to restore when the operator has named none. A backup that is dated in
+/// the future is passed over if another one is further in the command log.
 ///
 /// invalid: there is no backup, or the choice is ambiguous. corrupt: a manifest is unreadable.
-core::Result<std::string> choose_newest_backup(const BackupCatalog& catalog);
+core::Result<std::string> choose_newest_backup(const BackupCatalog& catalog, core::WallMs now_ms);
 
 /// A backup is deleted only if it is outside both limits. Partial backups do not count toward
-/// `keep`.
+/// `keep`. An older backup that is dated in the future stays, and does not count either.
 struct PrunePolicy {
   std::uint64_t keep = 1;  // The newest backups of each cluster. At least one is always kept.
   std::uint64_t older_than_ms = 0;
@@ -47,7 +49,8 @@ struct PrunePlan {
   bool operator==(const PrunePlan&) const = default;
 };
 
-PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy, core::WallMs now);
+PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy,
+                     const core::PlausibleTime& now);
 
 /// Returns the cluster whose identity is `text`, for PrunePolicy::dropped. invalid: it has no
 /// backup, or no other cluster has a newer complete one.

@@ -44,7 +44,7 @@ ports::Task<core::Result<void>> commit_retention(const LocalNode& local,
 
 /// Counts the stream if `retention` changes the limits that apply to it.
 void add_to_change(RetentionChange& change, const stream::View& view, const stream::StreamRow& row,
-                   const stream::StreamRetention& retention, core::WallMs now) {
+                   const stream::StreamRetention& retention, const core::PlausibleTime& now) {
   const stream::Retention limits = stream::effective_retention(view, row, retention);
   const stream::Retention previous = stream::effective_retention(view, row);
   if (limits == previous) return;
@@ -98,7 +98,7 @@ ports::Task<core::Result<RetentionChange>> set_stream_retention(const LocalNode&
   }
   RetentionChange change{.revision = view->retention_defaults.revision};
   add_to_change(change, *view, *row, {retention, stream::retention_of(*row).inherited},
-                local.now_ms());
+                local.now());
   if (is_preview) co_return change;
   std::vector<stream::Command> commands;
   commands.emplace_back(stream::SetRetention{local.life(), *view->names.find(name), retention});
@@ -111,7 +111,7 @@ ports::Task<core::Result<RetentionChange>> apply_retention_defaults(const LocalN
   CO_TRY(const stream::ViewPtr view, co_await view_for_retention(local));
   RetentionChange change{.revision = view->retention_defaults.revision};
   if (wanted.revision && *wanted.revision != change.revision) co_return outdated_preview();
-  const core::WallMs now = local.now_ms();
+  const core::PlausibleTime now = local.now();
   std::vector<stream::Command> commands;
   Slice slice(local.executor());
   std::size_t rows = 0;

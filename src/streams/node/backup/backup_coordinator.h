@@ -88,7 +88,7 @@ class BackupCoordinator {
   ObjectRepairer& repairer();
 
   stream::ViewPtr view() const { return local_.view(); }
-  core::WallMs now_ms() const { return local_.timers().wall_now(); }
+  core::WallMs now_ms() const { return local_.now().date_ms(); }
 
  private:
   /// A finished cut, as the client reads it.

@@ -191,7 +191,7 @@ Task<core::Result<PruneResult>> prune_backups(BackupRepository& repository, Prun
            stream::find_droppable_cluster(catalog, request.dropped_cluster));
   }
   PruneResult result;
-  result.plan = stream::plan_prune(catalog, request.policy, request.now_ms);
+  result.plan = stream::plan_prune(catalog, request.policy, request.now);
   result.kept = catalog.backups.size() - result.plan.expired.size();
 
   CO_TRY(RepositoryGarbage garbage, co_await list_contents(repository));
@@ -215,7 +215,7 @@ Task<core::Result<PruneResult>> prune_backups(BackupRepository& repository, Prun
   if (!request.is_dry_run) {
     CO_TRY_VOID(co_await remove_manifests(repository, result.plan));
     const std::string notice =
-        stream::kPruneNoticePrefix + stream::make_backup_id(request.now_ms, request.random);
+        stream::kPruneNoticePrefix + stream::make_backup_id(request.now.date_ms(), request.random);
     CO_TRY_VOID(co_await remove_garbage(repository, garbage, notice));
     CO_TRY_VOID(co_await remove_obsolete_notices(repository));
   }

@@ -7,7 +7,7 @@ namespace drivers {
 struct PruneRequest {
   stream::PrunePolicy policy;
   bool is_dry_run = false;
-  core::WallMs now_ms = 0;
+  core::PlausibleTime now = core::PlausibleTime::exact(0);
   std::uint64_t random = 0;       // Drawn for each run.
   std::string dropped_cluster{};  // If not empty: the identity for PrunePolicy::dropped.
 };

@@ -163,11 +163,11 @@ Task<core::Result<void>> check_not_a_repository(ports::ObjectStore& store) {
 }
 
 Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository, std::string id,
-                                                 bool accepts_loss) {
+                                                 core::WallMs now_ms, bool accepts_loss) {
   if (id.empty()) {
     const BackupRepository::ManifestVisitor no_visitor;
     CO_TRY(const stream::BackupCatalog catalog, co_await repository.read_catalog(no_visitor));
-    CO_TRY(id, stream::choose_newest_backup(catalog));
+    CO_TRY(id, stream::choose_newest_backup(catalog, now_ms));
   }
   RestorableBackup backup;
   const std::string prefix = stream::kManifestPrefix;

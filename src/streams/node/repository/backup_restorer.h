@@ -45,7 +45,8 @@ struct RestoreResult {
 ///
 /// conflict: the backup is partial, and `accepts_loss` is not set.
 ports::Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository,
-                                                        std::string id, bool accepts_loss = false);
+                                                        std::string id, core::WallMs now_ms,
+                                                        bool accepts_loss = false);
 
 /// Changes nothing. invalid: `store` is a backup repository.
 ports::Task<core::Result<void>> check_not_a_repository(ports::ObjectStore& store);

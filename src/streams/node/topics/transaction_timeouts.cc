@@ -39,13 +39,13 @@ ports::Task<void> TransactionTimeouts::round() {
 /// What is to be said of the next producers.
 std::vector<stream::Command> TransactionTimeouts::look(std::uint64_t& from) {
   const stream::ViewPtr view = local_.view();
-  const core::WallMs now_ms = local_.now_ms();
-  const core::WallMs used_ms = now_ms - kIdle.count();
+  const core::PlausibleTime present = local_.now();
+  const core::WallMs used_ms = present.cutoff_ms(kIdle.count());
   std::vector<std::uint64_t> idle = stream::idle_producers(*view, used_ms, from, kAbortsAtOnce);
   std::vector<stream::Command> commands;
   const core::Time now = local_.timers().now();
   for (stream::EndTransaction& late : clock_.look(*view, local_.life(), now, from, kAbortsAtOnce)) {
-    late.at_ms = now_ms;
+    late.at_ms = present.date_ms();
     commands.emplace_back(late);
   }
   if (!idle.empty()) {

@@ -89,11 +89,6 @@ core::HttpResponse answer_unavailable(std::string_view text) {
   return response;
 }
 
-core::HttpResponse answer_overloaded() {
-  return answer_unavailable(
-      "this node is overloaded: too many responses are waiting for slow clients to read them");
-}
-
 core::HttpResponse answer_unknown(std::string_view text) {
   core::HttpResponse response = answer_unavailable("outcome unknown: " + std::string(text));
   response.headers.add("Stream-Outcome", "unknown");

@@ -58,8 +58,6 @@ core::HttpResponse answer_elsewhere(std::string_view address, std::string_view t
 
 /// "Try again soon": nothing may keep this answer.
 core::HttpResponse answer_unavailable(std::string_view text);
-/// The 503 for a read while unsent responses use all of their memory budget.
-core::HttpResponse answer_overloaded();
 /// 503 for what may have happened, or may yet: it says so to people and, as `Stream-Outcome:
 /// unknown`, to programs. Rule P20.
 core::HttpResponse answer_unknown(std::string_view text);

@@ -60,7 +60,18 @@ struct RequestHeader {
   const Api* api = nullptr;  // Null: not spoken here.
   bool is_supported = false;
   bool flexible = false;
+  mutable std::size_t elements = 0;  // Of all arrays that a request_reader() has read.
 };
+
+/// Array elements in one request, over all of its arrays. Bounds the memory for decoding it.
+/// `kafka-topics --describe` names every topic and partition of the cluster in one request.
+inline constexpr std::size_t kMaxRequestElements = 1'000'000;
+
+/// A reader for the body of a request. `header` must outlive it.
+inline Reader request_reader(std::string_view body, const RequestHeader& header,
+                             std::size_t max_elements = kMaxRequestElements) {
+  return Reader(body, header.flexible, max_elements, &header.elements);
+}
 
 /// The head of a request; `rest` is what follows it. Of a request that is not supported only key,
 /// version and correlation are read.

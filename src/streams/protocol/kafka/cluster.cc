@@ -4,7 +4,7 @@ namespace kafka {
 
 core::Result<DescribeClusterRequest> read_describe_cluster(std::string_view body,
                                                            const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   DescribeClusterRequest request;
   request.wants_operations = in.boolean("include authorized operations");
   if (header.version >= 1) request.endpoint_type = in.i8("endpoint type");

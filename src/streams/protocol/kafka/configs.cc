@@ -26,7 +26,7 @@ void write_entry(Writer& out, std::int16_t version, const ConfigEntry& entry) {
 
 core::Result<AlterConfigsRequest> read_changes(std::string_view body, const RequestHeader& header,
                                                bool is_incremental) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   AlterConfigsRequest request;
   request.replaces = !is_incremental;
   const std::size_t resources = in.array("resources");
@@ -67,7 +67,7 @@ void write_config(Writer& out, const ConfigEntry& entry) {
 
 core::Result<DescribeConfigsRequest> read_describe_configs(std::string_view body,
                                                            const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   DescribeConfigsRequest request;
   const std::size_t resources = in.array("resources");
   for (std::size_t i = 0; i < resources && in.ok(); ++i) {

@@ -110,7 +110,7 @@ void write_fetched_partition(Parts& parts, std::int16_t version, FetchAnswer::Pa
 
 core::Result<FetchRequest> read_fetch(std::string_view body, const RequestHeader& header) {
   const std::int16_t version = header.version;
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   FetchRequest request;
   if (version <= 14) (void)in.i32("replica id");
   request.max_wait_ms = in.i32("max wait");

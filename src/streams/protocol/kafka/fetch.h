@@ -60,6 +60,7 @@ struct FetchAnswer {
     std::vector<core::Bytes> records{};  // Whole stored batches, one after the other.
     std::optional<Leader> leader{};
     std::optional<std::vector<AbortedTransaction>> aborted{};  // None: they were not asked for.
+    bool has_more = false;  // More records are ready. It is not sent.
   };
   struct Topic {
     std::string name;

@@ -4,7 +4,7 @@ namespace kafka {
 
 core::Result<LeaderEpochRequest> read_leader_epoch(std::string_view body,
                                                    const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   LeaderEpochRequest request;
   if (header.version >= 3) (void)in.i32("replica id");
   const std::size_t topics = in.array("topics");

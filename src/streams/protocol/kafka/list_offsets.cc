@@ -4,7 +4,7 @@ namespace kafka {
 
 core::Result<ListOffsetsRequest> read_list_offsets(std::string_view body,
                                                    const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   ListOffsetsRequest request;
   (void)in.i32("replica id");
   if (header.version >= 2) request.is_committed = in.i8("isolation level") == 1;

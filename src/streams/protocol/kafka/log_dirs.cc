@@ -3,7 +3,7 @@
 namespace kafka {
 
 core::Result<LogDirsRequest> read_log_dirs(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   LogDirsRequest request;
   request.topics = read_some_partitions(in);
   in.end_struct();

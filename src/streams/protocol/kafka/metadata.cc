@@ -21,7 +21,7 @@ void write_partition(Writer& out, std::int16_t version,
 }  // namespace
 
 core::Result<MetadataRequest> read_metadata(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   MetadataRequest request;
   const auto count = in.nullable_array("topics");
   // Version 0 has no null, and takes none for all.

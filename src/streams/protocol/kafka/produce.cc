@@ -31,7 +31,7 @@ void write_produced_partition(Writer& out, std::int16_t version,
 }  // namespace
 
 core::Result<ProduceRequest> read_produce(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   ProduceRequest request;
   request.transactional_id = in.nullable_string("transactional id");
   request.acks = in.i16("acks");

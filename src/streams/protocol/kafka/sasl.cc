@@ -5,7 +5,7 @@
 namespace kafka {
 
 core::Result<std::string> read_sasl_handshake(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   std::string mechanism(in.string("mechanism"));
   TRY_VOID(in.finish());
   return mechanism;
@@ -19,7 +19,7 @@ void write_sasl_handshake(Writer& out, ErrorCode error,
 }
 
 core::Result<std::string> read_sasl_words(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   std::string words(in.bytes("auth bytes"));
   in.end_struct();
   TRY_VOID(in.finish());

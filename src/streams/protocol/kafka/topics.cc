@@ -37,7 +37,7 @@ CreateTopicsRequest::Topic read_topic(Reader& in) {
 
 core::Result<CreateTopicsRequest> read_create_topics(std::string_view body,
                                                      const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   CreateTopicsRequest request;
   const std::size_t topics = in.array("topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) request.topics.push_back(read_topic(in));
@@ -73,7 +73,7 @@ void write_create_topics(Writer& out, std::int16_t version,
 
 core::Result<DeleteTopicsRequest> read_delete_topics(std::string_view body,
                                                      const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   DeleteTopicsRequest request;
   const std::size_t topics = in.array("topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) {
@@ -113,7 +113,7 @@ void write_delete_topics(Writer& out, std::int16_t version,
 
 core::Result<CreatePartitionsRequest> read_create_partitions(std::string_view body,
                                                              const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   CreatePartitionsRequest request;
   const std::size_t topics = in.array("topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) {
@@ -151,7 +151,7 @@ void write_create_partitions(Writer& out, const std::vector<TopicOutcome>& outco
 
 core::Result<DeleteRecordsRequest> read_delete_records(std::string_view body,
                                                        const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   DeleteRecordsRequest request;
   const std::size_t topics = in.array("topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) {

@@ -87,6 +87,7 @@ std::string_view Reader::bytes(const char* field) {
 std::optional<std::size_t> Reader::nullable_array(const char* field) {
   const auto count = length(kLong, field);
   elements_ += count.value_or(0);
+  if (counted_ != nullptr) *counted_ = elements_;
   if (elements_ > max_elements_) return fail(field), std::nullopt;
   return count;
 }

@@ -28,10 +28,12 @@ struct Uuid {
 /// point into the request.
 class Reader {
  public:
-  /// `max_elements` limits the total length of all arrays.
+  /// `max_elements` limits the total length of all arrays. The reader keeps that total in
+  /// `counted`.
   Reader(std::string_view bytes, bool flexible,
-         std::size_t max_elements = std::numeric_limits<std::size_t>::max())
-      : bytes_(bytes), flexible_(flexible), max_elements_(max_elements) {}
+         std::size_t max_elements = std::numeric_limits<std::size_t>::max(),
+         std::size_t* counted = nullptr)
+      : bytes_(bytes), flexible_(flexible), max_elements_(max_elements), counted_(counted) {}
 
   template <class T>
   T number(const char* field) {
@@ -80,6 +82,7 @@ class Reader {
   std::string_view bytes_;
   bool flexible_;
   std::size_t max_elements_;
+  std::size_t* counted_;
   std::size_t elements_ = 0;
   const char* bad_ = nullptr;
 };

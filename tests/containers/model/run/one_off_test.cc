@@ -148,14 +148,19 @@ TEST_F(OneOffTest, ARunJoinsASingleNodeNetworkOnlyWhereItExists) {
 
 TEST_F(OneOffTest, AnEndedRunExpiresAfterItsRetentionOrWhenAWriterWaits) {
   const core::WallMs retention = kOneOffRetention.count();
+  FinishedOneOffs finished;
+  const auto expired_at = [&](core::WallMs now_ms) {
+    return expired_one_offs(world.state(), core::PlausibleTime::exact(now_ms), finished);
+  };
   deploy(0);
   world.apply(plan().value());
-  EXPECT_THAT(expired_one_offs(world.state(), 9 * retention), IsEmpty());
-  complete_run(1000);
-  EXPECT_THAT(expired_one_offs(world.state(), retention + 999), IsEmpty());
-  EXPECT_THAT(expired_one_offs(world.state(), retention + 1000), ElementsAre("shop-run-k"));
+  EXPECT_THAT(expired_at(0), IsEmpty());
+  complete_run(900 * retention);  // The date in the report has no effect.
+  EXPECT_THAT(expired_at(1000), IsEmpty());
+  EXPECT_THAT(expired_at(retention + 999), IsEmpty());
+  EXPECT_THAT(expired_at(retention + 1000), ElementsAre("shop-run-k"));
   deploy(1);
-  EXPECT_THAT(expired_one_offs(world.state(), 1000), ElementsAre("shop-run-k"));
+  EXPECT_THAT(expired_at(1000), ElementsAre("shop-run-k"));
 }
 
 }  // namespace

@@ -93,7 +93,7 @@ class VolumeBackupsTest : public testing::Test {
 
   Words chosen_ids(const RestoreSelection& selection,
                    const std::vector<VolumeSnapshot>& snapshots) const {
-    const auto choice = choose_restore(state(), selection, snapshots);
+    const auto choice = choose_restore(state(), selection, snapshots, kSetUp);
     if (!choice) return {choice.error().context};
     Words ids;
     for (const auto& group : choice->groups) {
@@ -148,7 +148,7 @@ TEST_F(VolumeBackupsTest, ABackupIsDueAtItsTimeAndOverdueAnIntervalLater) {
 
   back_up(db.name, kFirstSlot + kHour);
   EXPECT_EQ(health(db, kFirstSlot + 2 * kDay - 1), BackupHealth::ok);
-  EXPECT_EQ(backup_status_of(state(), db, kFirstSlot).due_ms, kFirstSlot + kDay);
+  EXPECT_EQ(backup_status_of(state(), db, kFirstSlot + kHour).due_ms, kFirstSlot + kDay);
   EXPECT_THAT(volume_backup_warnings(state(), kFirstSlot + 2 * kDay).at(0), HasSubstr("overdue"));
 }
 
@@ -205,12 +205,12 @@ TEST_F(VolumeBackupsTest, TheLatestSnapshotIsOfACompleteSetAndOfThisCluster) {
                         snapshot("5", db, 30, 2), snapshot("6", db, 40)};
   snapshots.back().cluster = "a trial restore";
   EXPECT_THAT(chosen_ids({.stack = "shop"}, snapshots), ElementsAre("3", "4"));
-  EXPECT_THAT(choose_restore(state(), {.stack = "shop"}, snapshots)->warnings,
+  EXPECT_THAT(choose_restore(state(), {.stack = "shop"}, snapshots, kSetUp)->warnings,
               ElementsAre(HasSubstr("no snapshot of volume shop_data")));
   EXPECT_THAT(chosen_ids({.stack = "shop", .snapshot = "2"}, snapshots), ElementsAre("1", "2"));
-  EXPECT_THAT(
-      choose_restore(state(), {.volumes = {local.name}, .snapshot = "6"}, snapshots)->warnings,
-      ElementsAre(HasSubstr("not of " + local.name)));
+  EXPECT_THAT(choose_restore(state(), {.volumes = {local.name}, .snapshot = "6"}, snapshots, kSetUp)
+                  ->warnings,
+              ElementsAre(HasSubstr("not of " + local.name)));
   EXPECT_THAT(chosen_ids({.volumes = {"copy"}, .snapshot = "6"}, snapshots), ElementsAre("6"));
   EXPECT_THAT(chosen_ids({.volumes = {"copy"}, .snapshot = "6", .node = "x"}, snapshots),
               ElementsAre(HasSubstr("node 'x' does not exist")));
@@ -236,8 +236,8 @@ TEST_F(VolumeBackupsTest, TheCopiesOfLostNodesGoToDifferentMembers) {
   const VolumeKey on_y{"old_data", "y"};
   world.apply(ChangeVolumes{{.seen = state().applied, .put = {{on_x, lost}, {on_y, lost}}}});
   EXPECT_TRUE(state().volume_backups.paused.contains("old_data"));
-  const auto choice =
-      choose_restore(state(), {.is_all = true}, {snapshot("1", on_x, 1), snapshot("2", on_y, 2)});
+  const auto choice = choose_restore(state(), {.is_all = true},
+                                     {snapshot("1", on_x, 1), snapshot("2", on_y, 2)}, kSetUp);
   ASSERT_EQ(choice->groups.size(), 2U);
   Words placed;
   for (const auto& group : choice->groups) {
@@ -339,6 +339,41 @@ TEST(VolumeBackupLevelTest, NothingAppliesBelowTheFormatLevel) {
     EXPECT_EQ(format_of(command), feature::kVolumeBackups.level);
     EXPECT_EQ(world.run(command).verdict, Verdict::invalid);
   }
+}
+
+TEST_F(VolumeBackupsTest, ABackupThatIsDatedInTheFutureIsOverdueAndTheNextOneIsDueOnce) {
+  back_up(db.name, kSetUp + 30 * kDay);
+  const core::WallMs now_ms = kSetUp + 2 * kDay;
+  EXPECT_TRUE(next_due_backup(state(), now_ms));
+  EXPECT_EQ(health(db, now_ms), BackupHealth::overdue);
+  EXPECT_THAT(volume_backup_warnings(state(), now_ms),
+              testing::Contains(HasSubstr("in the future")));
+  const BackupAttempts attempts{{db, now_ms}, {files, now_ms}};
+  EXPECT_FALSE(next_due_backup(state(), now_ms + kHour, attempts));
+  EXPECT_TRUE(next_due_backup(state(), now_ms + kDay, attempts));
+}
+
+TEST_F(VolumeBackupsTest, NoOtherTimeInTheFuturePostponesABackupOrAPrune) {
+  const core::WallMs future_ms = kSetUp + 30 * kDay;
+  world.apply(SetVolumePolicy{
+      .volume = db.name, .backup = BackupRule{BackupMethod::stop}, .at_ms = future_ms});
+  EXPECT_EQ(next_due_backup(state(), kSetUp).value().volumes, std::vector{db});
+  EXPECT_EQ(health(db, kFirstSlot + kDay), BackupHealth::overdue);
+  world.apply(FailVolumeBackup{{db}, "no route", future_ms});
+  EXPECT_TRUE(next_due_backup(state(), kSetUp));
+  EXPECT_FALSE(next_due_backup(state(), kSetUp + 599'999, {{db, kSetUp}}));
+  world.apply(ReportRetention{"", true, future_ms});
+  EXPECT_TRUE(is_prune_due(state(), kSetUp));
+}
+
+TEST_F(VolumeBackupsTest, ASnapshotThatIsDatedInTheFutureDisplacesNoOther) {
+  const std::vector snapshots{snapshot("1", local, kSetUp), snapshot("2", local, kSetUp + kDay)};
+  const RestoreSelection selection{.volumes = {local.name}};
+  EXPECT_THAT(chosen_ids(selection, snapshots), ElementsAre("1"));
+  EXPECT_THAT(choose_restore(state(), selection, snapshots, kSetUp)->warnings,
+              ElementsAre(HasSubstr("in the future")));
+  EXPECT_EQ(retention_for(state(), snapshots[0], snapshots, core::PlausibleTime::exact(kSetUp)),
+            (Retention{4, 0, 8, 5, 7, 0}));
 }
 
 }  // namespace

@@ -271,6 +271,31 @@ TEST(VolumeBackupSimTest, TheScheduleStopsTheWriterOnlyIfTheRepositoryOpens) {
   EXPECT_EQ(cluster.warnings(), "[]");
 }
 
+TEST(VolumeBackupSimTest, OneNodeWithAWrongDateNeitherStopsNorFloodsNorPrunesTheBackups) {
+  constexpr core::WallMs kMonth = core::WallMs{30} * 86'400'000;
+  for (std::uint32_t node = 1; node <= ApiCluster::kNodes; ++node) {
+    BackupCluster cluster(kLocal);
+    cluster.writes = false;
+    cluster.choose({{"method", "stop"}});
+    cluster.set({{"interval", "10m"}, {"keep_last", "2"}});
+    const auto backups_in = [&cluster](minutes duration) {
+      const std::size_t starts = cluster.starts();
+      cluster.api.world().run_for(duration);
+      return cluster.starts() - starts;
+    };
+    SimTimers& clock = cluster.api.host(node).timers();
+    clock.set_wall(clock.wall_now() + kMonth);
+    EXPECT_THAT(backups_in(minutes(62)), testing::AllOf(testing::Ge(6U), testing::Le(9U))) << node;
+    EXPECT_THAT(cluster.warnings(), HasSubstr("do not agree"));
+    const std::size_t kept = cluster.saved().size();
+    EXPECT_GE(backups_in(minutes(11)), 1U);
+    EXPECT_GT(cluster.saved().size(), kept);
+    clock.set_wall(clock.wall_now() - kMonth);
+    EXPECT_GE(backups_in(minutes(11)), 1U) << node;
+    EXPECT_EQ(cluster.warnings(), "[]");
+  }
+}
+
 TEST(VolumeBackupSimTest, AFailedCommandSavesNothing) {
   BackupCluster cluster(kLocal);
   cluster.choose({{"method", "command"}, {"command", {"dump"}}});

@@ -1,5 +1,6 @@
 """Uses every route of a stream node, in states in which its lists are not empty."""
 from conftest import free_port, wait_for
+from jwt_issuer import write_issuers
 from surface_probe import Probe
 
 ROOT_TOKEN = "root." + "5f3a9c1e" * 8
@@ -9,8 +10,9 @@ def start_nodes(cluster):
     token = cluster.dir / "token"
     token.write_text(ROOT_TOKEN)
     token.chmod(0o600)
+    issuers = write_issuers(cluster.dir, jwks_url=f"http://127.0.0.1:{free_port()}/jwks.json")  # Its metrics need no server.
     a, _ = (cluster.add(id, no_kafka=None, kafka_listen=f"127.0.0.1:{free_port()}", require_token=True, bootstrap_token_file=token,
-                        routing="proxy", sweep_interval_sec=0.1) for id in (1, 2))
+                        jwt_issuers=issuers, routing="proxy", sweep_interval_sec=0.1) for id in (1, 2))
     a.env |= {"CLOUDULER_TOKEN_FILE": str(token), "CLOUDULER_ADMIN_ENDPOINT": a.admin_url,
               "CLOUDULER_KAFKA_ENDPOINT": a.flags["kafka_listen"]}
     return Probe(a.admin_url, lambda *words: a.cli(*words, input=b"1\n").decode())

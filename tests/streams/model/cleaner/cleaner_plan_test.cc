@@ -131,6 +131,22 @@ TEST_F(CleanerPlanTest, DeletingAForkMakesAllRecordsDirtyAndRestartsTheExpiry) {
   EXPECT_EQ(after.backlog, (CleanerBacklog{.clean_bytes = 0, .dirty_bytes = 20}));
 }
 
+TEST_F(CleanerPlanTest, TombstonesAreDatedByTheLatestTimeAndExpireByTheEarliest) {
+  const StreamId id = create_compacted("t", {{"delete.retention.ms", "1000"}});
+  write(id, 10);
+  const core::PlausibleTime doubted({.earliest_ms = 0, .latest_ms = 900'000, .is_exact = false});
+  FinishCleaning command =
+      finish_cleaning(plan(id, 0), {.end = 10, .bytes = 10, .first_expirable = 5}, doubted);
+  command.life = kLife;
+  ASSERT_EQ(run(command).verdict, Verdict::applied);
+  EXPECT_EQ(plan(id, 900'999).expired_end, 0U);
+  EXPECT_EQ(plan(id, 901'000).expired_end, 10U);
+  const core::PlausibleTime ahead(
+      {.earliest_ms = 900'999, .latest_ms = 9'000'000, .is_exact = false});
+  EXPECT_EQ(plan_cleaning(state, id, ahead)->expired_end, 0U);
+  EXPECT_TRUE(plan(id, 1'000).is_due) << "a pass must replace a date in the future";
+}
+
 }  // namespace cleaner_plan_test
 }  // namespace
 }  // namespace stream

@@ -44,7 +44,7 @@ TEST_F(CleanerRulesTest, AnOlderTopicIsCompactedOnlyAfterItIsEnabled) {
   const StreamId added = create("old/1");
   EXPECT_EQ(compaction_of(state, old), Compaction::not_enabled);
   EXPECT_EQ(compaction_of(state, added), Compaction::not_enabled);
-  EXPECT_FALSE(plan_cleaning(state, old, 0).has_value());
+  EXPECT_FALSE(plan_cleaning(state, old, core::PlausibleTime::exact(0)).has_value());
   EXPECT_TRUE(run(EnableCompaction{.life = kLife, .topic = old}).holds());
   EXPECT_EQ(compaction_of(state, old), Compaction::on);
   EXPECT_EQ(compaction_of(state, added), Compaction::on);

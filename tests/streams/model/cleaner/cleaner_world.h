@@ -39,10 +39,13 @@ class CleanerWorld : public ApplyTest {
             .end = row(id).end};
   }
 
-  CleanerPlan plan(StreamId id, core::WallMs now) { return plan_cleaning(state, id, now).value(); }
+  CleanerPlan plan(StreamId id, core::WallMs now) {
+    return plan_cleaning(state, id, core::PlausibleTime::exact(now)).value();
+  }
 
   FinishCleaning finish_of(StreamId id, const PassResult& result, core::WallMs now) {
-    FinishCleaning command = finish_cleaning(plan(id, now), result, now);
+    FinishCleaning command =
+        finish_cleaning(plan(id, now), result, core::PlausibleTime::exact(now));
     command.life = kLife;
     return command;
   }

@@ -20,11 +20,14 @@ class MinimumLagTest : public CleanerWorld {
 
   /// Carries out the retention plan. Returns whether it dated a partition.
   bool sweep(core::WallMs now) {
-    const RetentionPlan planned = plan_retention(state, kLife, {}, 100, now);
+    const RetentionPlan planned =
+        plan_retention(state, kLife, {}, 100, core::PlausibleTime::exact(now), memory);
     for (const auto& trim : planned.trims) run(TrimStream{kLife, trim.stream, trim.start});
     run(DateStreams{kLife, planned.undated, now});
     return !planned.undated.empty();
   }
+
+  RetentionMemory memory;
 };
 
 TEST_F(MinimumLagTest, AFutureRecordIsProtectedForTheLagAfterItsAppend) {

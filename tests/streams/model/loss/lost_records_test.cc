@@ -108,12 +108,12 @@ TEST_F(LostRecordsTest, TheStoredFormsAreStable) {
 }
 
 TEST(LostCommitsTest, AbandonedOffsetsMatterOnlyUntilTheyWouldHaveExpired) {
-  EXPECT_FALSE(LostCommits{}.may_lack_offsets(50, 100));
+  EXPECT_FALSE(LostCommits{}.may_lack_offsets(core::PlausibleTime::exact(50), 100));
   LostCommits lost{.abandoned_ms = 10};
-  EXPECT_TRUE(lost.may_lack_offsets(110, 100));
-  EXPECT_FALSE(lost.may_lack_offsets(111, 100));
+  EXPECT_TRUE(lost.may_lack_offsets(core::PlausibleTime::exact(110), 100));
+  EXPECT_FALSE(lost.may_lack_offsets(core::PlausibleTime::exact(111), 100));
   lost.unreadable.emplace_back();
-  EXPECT_TRUE(lost.may_lack_offsets(111, 100));
+  EXPECT_TRUE(lost.may_lack_offsets(core::PlausibleTime::exact(111), 100));
 }
 
 TEST(ObjectPageTest, APageEndsAtEitherLimitAndSkipsObjectsWithoutLiveRecords) {

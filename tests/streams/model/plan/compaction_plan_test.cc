@@ -201,5 +201,27 @@ TEST(CompactionPlanTest, ABytesMoveIsWorthLessTheLargerItsExtentIs) {
   EXPECT_TRUE(plan_defragmentation(StreamId{7}, row, output).from.empty());
 }
 
+TEST(CompactionPlanTest, AnErasureSeparatesLargeStreamsFromSmallOnesIfThatSavesEnough) {
+  const auto groups_of = [](std::uint64_t moved_bytes) {
+    View view;
+    std::vector<StreamRewrite> rewrites;
+    for (std::uint64_t id = 1; id <= 3; ++id) {
+      const Extent moved{ObjectId{1}, 0, 1, 0, id == 2 ? moved_bytes : 100};
+      const Extent other{ObjectId{2}, 1, 2, 0, id == 2 ? std::uint64_t{1} << 30 : 100};
+      view.streams.put(StreamId{id},
+                       StreamRow{.name = "s", .owner = {}, .extents = {moved, other}});
+      rewrites.push_back({StreamId{id}, {moved}, {}});
+    }
+    std::vector<std::vector<std::uint64_t>> groups;
+    for (const auto& group : group_by_stream_size(view, rewrites)) {
+      groups.emplace_back();
+      for (const StreamRewrite& one : group) groups.back().push_back(raw(one.stream));
+    }
+    return groups;
+  };
+  EXPECT_EQ(groups_of(1 << 20), (std::vector<std::vector<std::uint64_t>>{{1, 3}, {2}}));
+  EXPECT_EQ(groups_of(1'000), (std::vector<std::vector<std::uint64_t>>{{1, 2, 3}}));
+}
+
 }  // namespace
 }  // namespace stream

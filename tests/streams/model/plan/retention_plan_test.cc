@@ -41,7 +41,13 @@ View objects(core::WallMs first, core::WallMs second, core::WallMs third) {
 }
 
 core::Offset kept(const View& view, const StreamRow& row, const TopicRules& rules) {
-  return kept_from(view, row, rules, kNow);
+  return kept_from(view, row, rules, core::PlausibleTime::exact(kNow));
+}
+
+RetentionPlan plan_afresh(const View& view, core::Life owner, RetentionPlace from, std::size_t most,
+                          core::WallMs now) {
+  RetentionMemory memory;
+  return plan_retention(view, owner, from, most, core::PlausibleTime::exact(now), memory);
 }
 
 TEST(RetentionPlanTest, WithoutRulesEverythingIsKept) {
@@ -85,13 +91,17 @@ TEST(RetentionPlanTest, NothingThatWasTrimmedComesBack) {
 
 TEST(RetentionPlanTest, AgesAreNotedSixteenTimesInTheTimeThatRecordsAreKept) {
   const TopicRules rules{.keep_ms = 16 * kHour};
-  EXPECT_TRUE(wants_age(partition(), rules, kNow));
-  EXPECT_FALSE(wants_age(partition(), {.keep_bytes = 5}, kNow));
-  EXPECT_FALSE(wants_age(partition({{kNow - kHour + 1, 5}}), rules, kNow));
-  EXPECT_TRUE(wants_age(partition({{kNow - kHour, 5}}), rules, kNow));
-  EXPECT_FALSE(wants_age(partition({{kNow - kHour, 30}}), rules, kNow)) << "nothing is new";
-  EXPECT_FALSE(wants_age(partition({{kNow - 999, 5}}), {.keep_ms = 1}, kNow));
-  EXPECT_FALSE(wants_age(StreamRow{.name = "empty", .owner = kMine}, rules, kNow));
+  EXPECT_TRUE(wants_age(partition(), rules, core::PlausibleTime::exact(kNow)));
+  EXPECT_FALSE(wants_age(partition(), {.keep_bytes = 5}, core::PlausibleTime::exact(kNow)));
+  EXPECT_FALSE(
+      wants_age(partition({{kNow - kHour + 1, 5}}), rules, core::PlausibleTime::exact(kNow)));
+  EXPECT_TRUE(wants_age(partition({{kNow - kHour, 5}}), rules, core::PlausibleTime::exact(kNow)));
+  EXPECT_FALSE(wants_age(partition({{kNow - kHour, 30}}), rules, core::PlausibleTime::exact(kNow)))
+      << "nothing is new";
+  EXPECT_FALSE(
+      wants_age(partition({{kNow - 999, 5}}), {.keep_ms = 1}, core::PlausibleTime::exact(kNow)));
+  EXPECT_FALSE(wants_age(StreamRow{.name = "empty", .owner = kMine}, rules,
+                         core::PlausibleTime::exact(kNow)));
 }
 
 /// Two topics with settings: `a` of three partitions, the second of which is another node's, and
@@ -119,18 +129,18 @@ TEST(RetentionPlanTest, AnOwnerSeesToItsOwnPartitions) {
   const RetentionPlan expected{.trims = {{StreamId{3}, 10}, {StreamId{1}, 10}, {StreamId{4}, 10}},
                                .undated = {StreamId{3}, StreamId{1}, StreamId{4}},
                                .next = {}};
-  EXPECT_EQ(plan_retention(two_topics(), kMine, {}, 100, kNow), expected);
+  EXPECT_EQ(plan_afresh(two_topics(), kMine, {}, 100, kNow), expected);
 }
 
 TEST(RetentionPlanTest, ARoundGoesOnWhereTheLastOneEnded) {
   const View view = two_topics();
-  const RetentionPlan first = plan_retention(view, kMine, {}, 2, kNow);
+  const RetentionPlan first = plan_afresh(view, kMine, {}, 2, kNow);
   EXPECT_EQ(first.undated, (std::vector<StreamId>{StreamId{3}}));
   EXPECT_EQ(first.next, (RetentionPlace{StreamId{3}, 2}));
-  const RetentionPlan second = plan_retention(view, kMine, first.next, 3, kNow);
+  const RetentionPlan second = plan_afresh(view, kMine, first.next, 3, kNow);
   EXPECT_EQ(second.undated, (std::vector<StreamId>{StreamId{1}, StreamId{4}}));
   EXPECT_EQ(second.next, (RetentionPlace{StreamId{4}, 1}));
-  EXPECT_EQ(plan_retention(view, kMine, second.next, 3, kNow), RetentionPlan{});
+  EXPECT_EQ(plan_afresh(view, kMine, second.next, 3, kNow), RetentionPlan{});
 }
 
 }  // namespace retention_plan_test

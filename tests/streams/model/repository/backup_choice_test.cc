@@ -23,16 +23,19 @@ BackupCatalog three() {
 }
 
 TEST(PrunePlanTest, ABackupIsDeletedOnlyIfItIsOutsideBothLimits) {
-  EXPECT_THAT(plan_prune(three(), {2, 0}, 400).expired, ElementsAre("a"));
-  EXPECT_THAT(plan_prune(three(), {1, 200}, 400).expired, ElementsAre("a"));
-  EXPECT_THAT(plan_prune(three(), {1, 199}, 400).expired, ElementsAre("b", "a"));
-  EXPECT_THAT(plan_prune(three(), {3, 1}, 400).expired, IsEmpty());
+  EXPECT_THAT(plan_prune(three(), {2, 0}, core::PlausibleTime::exact(400)).expired,
+              ElementsAre("a"));
+  EXPECT_THAT(plan_prune(three(), {1, 200}, core::PlausibleTime::exact(400)).expired,
+              ElementsAre("a"));
+  EXPECT_THAT(plan_prune(three(), {1, 199}, core::PlausibleTime::exact(400)).expired,
+              ElementsAre("b", "a"));
+  EXPECT_THAT(plan_prune(three(), {3, 1}, core::PlausibleTime::exact(400)).expired, IsEmpty());
 }
 
 TEST(PrunePlanTest, TheNewestBackupOfEachClusterIsAlwaysKept) {
   BackupCatalog catalog = three();
   catalog.backups.push_back(backup("other", 50, 2));
-  const PrunePlan plan = plan_prune(catalog, {0, 1}, 1'000'000);
+  const PrunePlan plan = plan_prune(catalog, {0, 1}, core::PlausibleTime::exact(1'000'000));
   EXPECT_THAT(plan.expired, ElementsAre("b", "a"));
   EXPECT_THAT(plan.newest, ElementsAre("c", "other"));
 }
@@ -40,33 +43,38 @@ TEST(PrunePlanTest, TheNewestBackupOfEachClusterIsAlwaysKept) {
 TEST(PrunePlanTest, TheLatestBackupIsKeptAfterTheClockWasSetBack) {
   BackupCatalog catalog = three();
   catalog.backups.back().index = core::Index{999};
-  EXPECT_THAT(plan_prune(catalog, {1, 0}, 400).expired, ElementsAre("b"));
+  EXPECT_THAT(plan_prune(catalog, {1, 0}, core::PlausibleTime::exact(400)).expired,
+              ElementsAre("b"));
 }
 
 TEST(PrunePlanTest, APendingBackupIsAbandonedOnlyIfItIsSupersededOrAWeekOld) {
   BackupCatalog catalog = three();
   catalog.pending = {backup("old", 250), backup("c", 300), backup("new", 350), backup("x", 1, 2)};
-  const PrunePlan plan = plan_prune(catalog, {9, 0}, 400);
+  const PrunePlan plan = plan_prune(catalog, {9, 0}, core::PlausibleTime::exact(400));
   EXPECT_THAT(plan.abandoned, ElementsAre("old"));
   EXPECT_THAT(plan.finished, ElementsAre("c"));
-  EXPECT_THAT(plan_prune(catalog, {9, 0}, kMaxPendingMs + 2).abandoned, ElementsAre("old", "x"));
+  EXPECT_THAT(plan_prune(catalog, {9, 0}, core::PlausibleTime::exact(kMaxPendingMs + 2)).abandoned,
+              ElementsAre("old", "x"));
 }
 
 TEST(PrunePlanTest, APartialBackupDoesNotCountAndGoesOnlyAfterEnoughCompleteOnes) {
   BackupCatalog catalog = three();
   catalog.backups[0].is_partial = catalog.backups[2].is_partial = true;
-  EXPECT_THAT(plan_prune(catalog, {1, 0}, 400).expired, ElementsAre("a"));
-  EXPECT_THAT(plan_prune(catalog, {1, 0}, 400).newest, ElementsAre("b"));
-  EXPECT_THAT(plan_prune(catalog, {2, 0}, 400).expired, IsEmpty());
+  EXPECT_THAT(plan_prune(catalog, {1, 0}, core::PlausibleTime::exact(400)).expired,
+              ElementsAre("a"));
+  EXPECT_THAT(plan_prune(catalog, {1, 0}, core::PlausibleTime::exact(400)).newest,
+              ElementsAre("b"));
+  EXPECT_THAT(plan_prune(catalog, {2, 0}, core::PlausibleTime::exact(400)).expired, IsEmpty());
   catalog.backups[1].is_partial = true;
-  EXPECT_EQ(plan_prune(catalog, {1, 0}, 400), PrunePlan());
+  EXPECT_EQ(plan_prune(catalog, {1, 0}, core::PlausibleTime::exact(400)), PrunePlan());
 }
 
 TEST(PrunePlanTest, AClusterIsDroppedOnlyInFavorOfANewerCompleteBackup) {
   BackupCatalog catalog{{backup("new", 200, 2), backup("old", 100)}, {}, {}};
   const core::ClusterIdentity old = catalog.backups[1].cluster;
   EXPECT_EQ(find_droppable_cluster(catalog, core::text_of(old)), old);
-  EXPECT_THAT(plan_prune(catalog, {9, 0, old}, 400).expired, ElementsAre("old"));
+  EXPECT_THAT(plan_prune(catalog, {9, 0, old}, core::PlausibleTime::exact(400)).expired,
+              ElementsAre("old"));
   EXPECT_FALSE(find_droppable_cluster(catalog, core::text_of(catalog.backups[0].cluster)));
   EXPECT_FALSE(find_droppable_cluster(catalog, "unknown"));
   catalog.backups[0].is_partial = true;
@@ -74,14 +82,31 @@ TEST(PrunePlanTest, AClusterIsDroppedOnlyInFavorOfANewerCompleteBackup) {
 }
 
 TEST(NewestBackupTest, ItIsChosenOnlyIfItIsCertain) {
-  EXPECT_EQ(choose_newest_backup(three()), "c");
-  EXPECT_FALSE(choose_newest_backup({}));
+  EXPECT_EQ(choose_newest_backup(three(), 400), "c");
+  EXPECT_FALSE(choose_newest_backup({}, 400));
   BackupCatalog shared = three();
   shared.backups.push_back(backup("other", 50, 2));
-  EXPECT_THAT(choose_newest_backup(shared).error().context, HasSubstr("backups of 2 clusters"));
+  EXPECT_THAT(choose_newest_backup(shared, 400).error().context,
+              HasSubstr("backups of 2 clusters"));
   BackupCatalog corrupt = three();
   corrupt.unreadable.push_back({"backups/d", "checksum"});
-  EXPECT_EQ(choose_newest_backup(corrupt).error().code, core::Errc::corrupt);
+  EXPECT_EQ(choose_newest_backup(corrupt, 400).error().code, core::Errc::corrupt);
+}
+
+TEST(PrunePlanTest, ABackupThatIsDatedInTheFutureDisplacesNoLaterOne) {
+  BackupCatalog catalog = three();
+  catalog.backups.insert(catalog.backups.begin(), backup("future", 9'000'000));
+  catalog.backups.front().index = core::Index{50};
+  catalog.pending.push_back(backup("running", 350));
+  const PrunePlan plan = plan_prune(catalog, {2, 0}, core::PlausibleTime::exact(400));
+  EXPECT_EQ(plan, (PrunePlan{.expired = {"a"}, .abandoned = {}, .finished = {}, .newest = {"c"}}));
+  EXPECT_EQ(choose_newest_backup(catalog, 400), "c");
+}
+
+TEST(PrunePlanTest, NoBackupIsDeletedByAgeWhileClocksDisagree) {
+  const core::PlausibleTime disputed(
+      {.earliest_ms = 400, .latest_ms = 9'000'000, .is_paused = true});
+  EXPECT_THAT(plan_prune(three(), {1, 1}, disputed).expired, IsEmpty());
 }
 
 }  // namespace backup_choice_test

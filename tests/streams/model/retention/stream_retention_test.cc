@@ -15,6 +15,12 @@ constexpr std::int64_t kDay = 86'400'000;
 constexpr Retention kWeek{.max_age_ms = 7 * kDay};
 constexpr Retention kSmall{.max_bytes = 4};
 
+RetentionPlan plan_afresh(const View& view, core::Life owner, RetentionPlace from, std::size_t most,
+                          core::WallMs now) {
+  RetentionMemory memory;
+  return plan_retention(view, owner, from, most, core::PlausibleTime::exact(now), memory);
+}
+
 class StreamRetentionTest : public ApplyTest {
  protected:
   StreamRetentionTest() { state.nodes.cluster.format_level = feature::kStreamRetention.level; }
@@ -95,14 +101,15 @@ TEST_F(StreamRetentionTest, ASmallLimitCutsWithinAnExtentAndThePreviewExpectsTha
   const StreamId id = create_open("chat/x");
   write(id, 10);
   write(id, 20);  // Ten bytes each.
-  EXPECT_EQ(estimate_retention(state, row(id), {.own = kSmall}, 0), (RetentionEffect{16, 16}));
+  EXPECT_EQ(estimate_retention(state, row(id), {.own = kSmall}, core::PlausibleTime::exact(0)),
+            (RetentionEffect{16, 16}));
   run(SetRetention{kLife, id, kSmall});
-  const RetentionPlan plan = plan_retention(state, kLife, {}, 100, 0);
+  const RetentionPlan plan = plan_afresh(state, kLife, {}, 100, 0);
   EXPECT_EQ(plan.trims, (std::vector<RetentionPlan::Trim>{{id, 10}}));
   EXPECT_EQ(plan.cuts, (std::vector<ExtentCut>{{id, row(id).extents.back(), 4, 4}}));
-  EXPECT_EQ(plan_retention(state, kOther, {}, 100, 0), RetentionPlan{});
+  EXPECT_EQ(plan_afresh(state, kOther, {}, 100, 0), RetentionPlan{});
   trim(id, 15);
-  EXPECT_EQ(plan_retention(state, kLife, {}, 100, 0), RetentionPlan{}) << "within the tolerance";
+  EXPECT_EQ(plan_afresh(state, kLife, {}, 100, 0), RetentionPlan{}) << "within the tolerance";
 }
 
 TEST_F(StreamRetentionTest, APlanContinuesWhereThePreviousOneStopped) {
@@ -111,9 +118,9 @@ TEST_F(StreamRetentionTest, APlanContinuesWhereThePreviousOneStopped) {
   const StreamId second = create_open("x/b");
   write(first, 1);
   write(second, 1);
-  const RetentionPlan plan = plan_retention(state, kLife, {}, 1, 0);
+  const RetentionPlan plan = plan_afresh(state, kLife, {}, 1, 0);
   EXPECT_EQ(plan.undated, std::vector{first});
-  EXPECT_EQ(plan_retention(state, kLife, plan.next, 1, 0), (RetentionPlan{{}, {second}, {}}));
+  EXPECT_EQ(plan_afresh(state, kLife, plan.next, 1, 0), (RetentionPlan{{}, {second}, {}}));
 }
 
 TEST(StartOfNewestTest, KeepsTheFewestBatchesThatHaveTheBytes) {

@@ -96,15 +96,16 @@ struct Site {
   }
 
   Task<core::Result<PruneResult>> prune(bool is_dry_run = false) {
-    return prune_backups(repository,
-                         {{1, 0}, is_dry_run, timers.wall_now(), world.random().next()});
+    return prune_backups(
+        repository,
+        {{1, 0}, is_dry_run, core::PlausibleTime::exact(timers.wall_now()), world.random().next()});
   }
 
   Task<core::Result<RestoreResult>> restore(core::NodeId node, const std::string& id = "") {
     logs.push_back(std::make_unique<sim::SimLog>(world, log_store, world.executor(node)));
     const std::uint64_t fresh = world.random().next() | 1;
     return restore_backup({repository, transfer, *logs.back(), destination, timers},
-                          world.run(kMain, load_backup(repository, id)).value(),
+                          world.run(kMain, load_backup(repository, id, timers.wall_now())).value(),
                           {"copy", {kMain}, {fresh, 1}, {fresh, 2}});
   }
 

@@ -51,17 +51,24 @@ class App:
 
     def live_read(self, query, header=""):
         wire = socket.create_connection(("127.0.0.1", self.node.port), timeout=60)
-        wire.sendall(f"GET /v1/stream/chat/1?offset=-1&{query} HTTP/1.1\r\nHost: localhost\r\n{header}\r\n".encode())
+        head = f"Host: localhost\r\nConnection: close\r\n{header}"
+        wire.sendall(f"GET /v1/stream/chat/1?offset=-1&{query} HTTP/1.1\r\n{head}\r\n".encode())
         return wire
 
-    def kafka_connection(self, credential):
-        """Returns a connection and its response to SaslAuthenticate version 1, from the error code on."""
-        wire = socket.create_connection(("127.0.0.1", int(self.kafka.partition(":")[2])), timeout=60)
-        message = f"n,,\1auth=Bearer {credential}\1\1".encode()
-        for api, body in ((17, b"\0\x0bOAUTHBEARER"), (36, struct.pack(">i", len(message)) + message)):
+    def kafka_socket(self):
+        return socket.create_connection(("127.0.0.1", int(self.kafka.partition(":")[2])), timeout=60)
+
+    def authenticate(self, wire, mechanism, message):
+        """Returns the response to SaslAuthenticate version 1, from the error code on."""
+        handshake = struct.pack(">h", len(mechanism)) + mechanism.encode()
+        for api, body in ((17, handshake), (36, struct.pack(">i", len(message)) + message.encode())):
             wire.sendall(struct.pack(">ihhih", 10 + len(body), api, 1, 1, 0) + body)
             response = wire.recv(struct.unpack(">i", wire.recv(4, socket.MSG_WAITALL))[0], socket.MSG_WAITALL)
-        return wire, response[4:]
+        return response[4:]
+
+    def kafka_connection(self, credential):
+        wire = self.kafka_socket()
+        return wire, self.authenticate(wire, "OAUTHBEARER", f"n,,\1auth=Bearer {credential}\1\1")
 
 
 @pytest.fixture
@@ -88,7 +95,7 @@ def test_an_exact_grant_covers_one_stream(app, kind):
 
 
 def test_all_supported_algorithms_are_verified(unstarted, tmp_path):
-    keys = [SigningKey(tmp_path, name, name) for name in ("RS256", "RS512", "PS256", "ES256", "ES384", "ES512")]
+    keys = [SigningKey(tmp_path, name, name) for name in ("RS256", "RS512", "PS256", "ES256", "ES384", "ES512", "EdDSA")]
     write_issuers(tmp_path, public_keys=[key.public.name for key in keys])
     unstarted.node.start()
     for key in keys:
@@ -114,7 +121,7 @@ def test_an_unacceptable_jwt_gets_401_with_the_reason(app, tmp_path):
         unsigned({"alg": "RS256"}, claims_with(grant)) + "." + signature: "signature does not match",
         unsigned({"alg": "none"}, claims_with(grant)) + ".": "'alg' is 'none'",
         f"{by_hmac}.{base64url(hmac.digest(app.key.public.read_bytes(), by_hmac.encode(), hashlib.sha256))}": "'alg' is 'HS256'",
-        sign(*[grant] * 500): "the limit is 8192",
+        sign(*[grant] * 2000): "the limit is 32768",
     }
     with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
         for response, reason in zip(pool.map(lambda jwt: app.call("GET", "chat/1", jwt), cases), cases.values(), strict=True):
@@ -198,9 +205,10 @@ def test_live_reads_and_kafka_connections_end_when_their_credential_expires(app,
     connection, response = app.kafka_connection(token)
     with poll, events, other, connection:
         assert response[:2] == b"\0\0" and 0 < struct.unpack(">q", response[-8:])[0] <= 8000
-        assert events.makefile("rb").read().startswith(b"HTTP/1.1 200")
+        sent = events.makefile("rb").read()
+        assert sent.startswith(b"HTTP/1.1 200") and sent.endswith(b"\r\n0\r\n\r\n"), "the response must be complete"
         assert "expired at" in app.call("GET", "chat/1", token).text
-        assert poll.recv(1) == connection.recv(1) == b""
+        assert poll.makefile("rb").read().startswith(b"HTTP/1.1 204") and connection.recv(1) == b""
         assert app.call("POST", "chat/1", app.admin, data="later").status_code == 204
         assert any(b"later" in line for line in other.makefile("rb"))
     connection, response = app.kafka_connection(token)
@@ -234,7 +242,12 @@ def test_keys_follow_the_jwks_url_and_outlast_its_failure(unstarted, tmp_path):
         wait_for("the first key", lambda: app.status("GET", "chat/1", by_old) == 404)
 
         jwks.keys, fetches, began = None, jwks.fetches, time.monotonic()
-        wait_for("a failed refresh", lambda: app.status("GET", "chat/1", by_new) == 401 and jwks.fetches > fetches + 1)
+        assert app.status("GET", "chat/1", by_new) == 503
+        with app.kafka_socket() as wire, pytest.raises(struct.error):  # The connection is closed.
+            app.authenticate(wire, "OAUTHBEARER", f"n,,\1auth=Bearer {by_new}\1\1")
+        wait_for("a failed refresh", lambda: jwks.fetches > fetches + 1)
+        metrics = requests.get(f"{app.node.admin_url}/metrics", headers={"Authorization": f"Bearer {app.admin}"}).text
+        assert 'clouduler_jwks_healthy{issuer="https://chat.example"} 0' in metrics and "clouduler_jwks_fetch_failures_total" in metrics
         assert jwks.fetches - fetches <= (time.monotonic() - began) / 5 + 1
         assert app.status("GET", "chat/1", old.sign("read=chat/1")) == 404
 

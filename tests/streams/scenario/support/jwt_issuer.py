@@ -4,6 +4,7 @@ import http.server
 import json
 import ssl
 import subprocess
+import tempfile
 import threading
 import time
 
@@ -23,9 +24,9 @@ def unsigned(header, claims):
     return ".".join(base64url(json.dumps(part).encode()) for part in (header, claims))
 
 
-def claims_with(*grants, lifetime_sec=600, **changes):
+def claims_with(*listed, lifetime_sec=600, **changes):
     """A claim that is set to None is left out."""
-    claims = {"iss": ISSUER, "aud": AUDIENCE, "sub": "ann", "exp": time.time() + lifetime_sec, "grants": grants} | changes
+    claims = {"iss": ISSUER, "aud": AUDIENCE, "sub": "ann", "exp": time.time() + lifetime_sec, "grants": listed} | changes
     return {name: value for name, value in claims.items() if value is not None}
 
 
@@ -33,14 +34,21 @@ class SigningKey:
     def __init__(self, folder, name, algorithm="ES256", rsa_bits=2048):
         self.name, self.algorithm = name, algorithm
         self.private, self.public = folder / f"{name}.key", folder / f"{name}.pem"
-        if algorithm in CURVES:
+        if algorithm == "EdDSA":
+            openssl("genpkey", "-algorithm", "ED25519", "-out", self.private)
+        elif algorithm in CURVES:
             openssl("genpkey", "-algorithm", "EC", "-pkeyopt", f"ec_paramgen_curve:{CURVES[algorithm][0]}", "-out", self.private)
         else:
             openssl("genpkey", "-algorithm", "RSA", "-pkeyopt", f"rsa_keygen_bits:{rsa_bits}", "-out", self.private)
         openssl("pkey", "-in", self.private, "-pubout", "-out", self.public)
 
-    def sign(self, *grants, **changes):
-        text = unsigned({"alg": self.algorithm, "typ": "JWT", "kid": self.name}, claims_with(*grants, **changes))
+    def sign(self, *listed, **changes):
+        text = unsigned({"alg": self.algorithm, "typ": "JWT", "kid": self.name}, claims_with(*listed, **changes))
+        if self.algorithm == "EdDSA":
+            with tempfile.NamedTemporaryFile("w") as file:  # The program must know the size of the message.
+                file.write(text)
+                file.flush()
+                return f"{text}.{base64url(openssl('pkeyutl', '-sign', '-rawin', '-inkey', self.private, '-in', file.name))}"
         padding = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"] if self.algorithm[0] == "P" else []
         signature = openssl("dgst", f"-sha{self.algorithm[2:]}", "-sign", self.private, *padding, input=text.encode())
         if self.algorithm in CURVES:  # A JWT has the two numbers of the DER sequence, padded to the size of the curve.
@@ -49,6 +57,9 @@ class SigningKey:
         return f"{text}.{base64url(signature)}"
 
     def jwk(self):
+        if self.algorithm == "EdDSA":
+            point = openssl("pkey", "-in", self.private, "-pubout", "-outform", "DER")[-32:]
+            return {"kid": self.name, "kty": "OKP", "crv": "Ed25519", "x": base64url(point)}
         if self.algorithm in CURVES:
             curve, size = CURVES[self.algorithm]
             point = openssl("pkey", "-in", self.private, "-pubout", "-outform", "DER")[-2 * size:]
@@ -72,13 +83,14 @@ class JwksServer(http.server.ThreadingHTTPServer):
         context.load_cert_chain(certificate, key)
         self.socket = context.wrap_socket(self.socket, server_side=True)
         self.url = f"https://127.0.0.1:{self.server_port}/jwks.json"
-        self.keys, self.fetches = None, 0
+        self.keys, self.fetches, self.delay_sec = None, 0, 0
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
 class JwksHandler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         keys = self.server.keys
+        time.sleep(self.server.delay_sec)
         body = json.dumps({"keys": keys}).encode()
         self.send_response(500 if keys is None else 200)
         self.send_header("Content-Length", str(len(body)))

@@ -72,7 +72,9 @@ class RestoredNode {
 
   core::Result<void> start(drivers::BackupRepository& repository, const std::string& backup,
                            bool accepts_loss) {
-    TRY(auto loaded, world_.run(kClient, drivers::load_backup(repository, backup, accepts_loss)));
+    TRY(auto loaded,
+        world_.run(kClient, drivers::load_backup(repository, backup, node_.timers().wall_now(),
+                                                 accepts_loss)));
     drivers::ObjectTransfer transfer(node_.timers(), {});
     const std::uint64_t fresh = world_.random().next() | 1;
     TRY_VOID(world_.run(

@@ -172,7 +172,7 @@ class RestoreRun {
         {random.next(), random.next()},
         {random.next(), random.next()}};
     const drivers::RestorePorts with{repository_, transfer_, log, nodes_.shared().store, timers_};
-    const auto loaded = world_.run(kClient, load_backup(repository_, backup.id));
+    const auto loaded = world_.run(kClient, load_backup(repository_, backup.id, 0));
     const auto restored = world_.run(kClient, restore_backup(with, loaded.value(), request));
     ASSERT_TRUE(restored) << restored.error().context;
     cluster_.switch_to(*logs_.emplace_back(std::move(database)));

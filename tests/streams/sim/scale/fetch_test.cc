@@ -68,10 +68,71 @@ TEST_F(FetchTest, ASlowPartitionDoesNotDelayTheOthersAndIsCachedForTheNextFetch)
 }
 
 TEST_F(FetchTest, AResponseHasABatchEvenIfTheStoreIsSlowerThanTheWaitTime) {
-  store_object({2}, 100);
+  store_object(indexes, 100);
   restart();
   slow_store(seconds(2));
   EXPECT_EQ(counts_in(fetch(fetch_from(0))).at(2), 1U);
+}
+
+TEST_F(FetchTest, AHungReadDelaysTheOtherPartitionsNeitherPastTheWaitTimeNorPastTheirRecords) {
+  store_object({0}, 100);
+  restart();
+  slow_store(seconds(15));
+  const core::Time began = world.now();
+  EXPECT_EQ(counts_in(fetch(fetch_from(0))), (Counts{{0, 0}, {1, 0}, {2, 0}}));
+  EXPECT_LT(world.now() - began, milliseconds(600));
+
+  FetchRequest request = fetch_from(0);
+  request.max_wait_ms = 10'000;
+  std::optional<kafka::FetchAnswer> response;
+  world.spawn(kNode, ports::store_result(front->service.reader.fetch(request), response));
+  world.run_for(seconds(1));
+  produce({1}, batch_of(1));
+  ASSERT_TRUE(world.run_until([&response] { return response.has_value(); }, milliseconds(300)));
+  EXPECT_EQ(counts_in(*response), (Counts{{0, 0}, {1, 1}, {2, 0}}));
+}
+
+TEST_F(FetchTest, AFetchWaitsOnlyWhileItsLimitsAllowLessThanItsMinimumOfTheBacklog) {
+  for (int i = 0; i < 10; ++i) produce({0}, batch_of(1'000));
+  const auto waits = [this](std::int32_t min, std::int32_t max, std::int32_t partition_max) {
+    FetchRequest request = fetch_from(0);
+    request.min_bytes = min;
+    request.max_bytes = max;
+    request.topics[0].partitions[0].max_bytes = partition_max;
+    if (partition_max == 0) request.topics.clear();
+    const core::Time began = world.now();
+    fetch(request);
+    return world.now() - began >= milliseconds(500);
+  };
+  EXPECT_FALSE(waits(5'000, 50'000, 5'000));
+  EXPECT_TRUE(waits(5'001, 50'000, 5'000));
+  EXPECT_FALSE(waits(50'000, 5'000, 50'000));
+  EXPECT_TRUE(waits(50'000, 50'000, 50'000));
+  EXPECT_FALSE(waits(1, 50'000, 0));
+}
+
+TEST_F(FetchTest, AWaitingFetchHoldsNoRecordsAndAResponseWaitsForRoom) {
+  const auto memory =
+      std::make_shared<ports::RequestMemory>(1 << 20, [this] { return world.now(); });
+  ports::MemoryHold other(ports::MemoryAccount(memory, "a", [] {}));
+  ports::MemoryHold records(ports::MemoryAccount(memory, "a", [] {}));
+  produce({0}, batch_of(100'000));
+  FetchRequest request = fetch_from(0);
+  request.min_bytes = 150'000;
+  request.max_wait_ms = 10'000;
+  std::optional<kafka::FetchAnswer> response;
+  world.spawn(kNode,
+              ports::store_result(front->service.reader.fetch(request, {}, &records), response));
+  world.run_for(seconds(1));
+  EXPECT_EQ(memory->stats().held_bytes, 0U);
+  ASSERT_TRUE(other.resize(1 << 20));
+  produce({1}, batch_of(100'000));
+  world.run_for(seconds(1));
+  ASSERT_FALSE(response);
+  other.release();
+  world.run_for(milliseconds(100));
+  EXPECT_EQ(counts_in(response.value()), (Counts{{0, 1}, {1, 1}, {2, 0}}));
+  EXPECT_GE(memory->stats().held_bytes, 200'000U);
 }
 
 TEST_F(FetchTest, PartitionsBeyondTheResponsesLimitAreNotRead) {

@@ -183,7 +183,8 @@ ApiJson nodes_json(const ApiMoment& moment) {
   for (const std::string& warning : disk_warnings(*moment.view)) warnings.push_back(warning);
   for (const std::string& warning : network_warnings(*moment.view)) warnings.push_back(warning);
   for (const std::string& warning : moment.view->ceph.warnings) warnings.push_back(warning);
-  for (const std::string& warning : volume_backup_warnings(*moment.view, moment.wall_ms)) {
+  if (!moment.status.clock_warning.empty()) warnings.push_back(moment.status.clock_warning);
+  for (const std::string& warning : volume_backup_warnings(*moment.view, moment.date_ms())) {
     warnings.push_back(warning);
   }
   return ApiJson{{"nodes", std::move(list)}, {"warnings", std::move(warnings)}};

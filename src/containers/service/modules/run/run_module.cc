@@ -139,13 +139,14 @@ Task<Result<ApiJson>> RunModule::start(OneOffRequest request) {
 }
 
 Task<void> RunModule::run() {
-  for (;;) {
+  for (container::FinishedOneOffs finished;;) {
     co_await context_.timers.sleep_until(context_.timers.now() + kRunSweepPause);
+    // Every node counts, so that a new leader need not begin again.
+    const std::vector<std::string> expired =
+        expired_one_offs(*context_.service.view(), context_.plausible_now(), finished);
     if (!context_.service.status().is_leader) continue;
-    const core::WallMs now = context_.timers.wall_now();
-    const std::vector<std::string> expired = expired_one_offs(*context_.service.view(), now);
     for (const std::string& stack : expired) {
-      const container::RemoveStack command{.name = stack, .at_ms = now};
+      const container::RemoveStack command{.name = stack, .at_ms = context_.timers.wall_now()};
       (void)co_await context_.service.propose(command);  // The next pass retries.
     }
   }

@@ -52,7 +52,8 @@ ApiTask begin_backup_of(VolumeBackupsModule& module, std::string volume, std::st
 ApiTask plan_restore_of(const BackupContext& context, container::RestoreSelection selection) {
   CO_TRY(const std::vector<VolumeSnapshot> snapshots, co_await read_snapshots(context));
   const container::StatePtr view = context.view();
-  CO_TRY(const container::RestoreChoice choice, choose_restore(*view, selection, snapshots));
+  CO_TRY(const container::RestoreChoice choice,
+         choose_restore(*view, selection, snapshots, context.jobs.plausible_now().date_ms()));
   ApiJson groups = ApiJson::array();
   for (const std::vector<RestoreItem>& group : choice.groups) {
     ApiJson volumes = ApiJson::array();
@@ -123,14 +124,14 @@ ApiJson volume_backups_json(const ApiMoment& now) {
     if (row.is_retired()) continue;
     ApiJson volume{{"name", key.name}, {"node", key.node}, {"stack", row.stack}};
     volume["group"] = numbers.contains(key) ? ApiJson(numbers.at(key)) : ApiJson();
-    volume["backup"] = backup_status_json(state, key, now.wall_ms);
+    volume["backup"] = backup_status_json(state, key, now.date_ms());
     volumes.push_back(std::move(volume));
   }
   const core::Index job = running_backup(state);
   return {{"repository", text_or_null(state.volume_backups.settings.repository)},
           {"job", job == core::Index{} ? ApiJson() : ApiJson(core::raw(job))},
           {"volumes", std::move(volumes)},
-          {"warnings", volume_backup_warnings(state, now.wall_ms)}};
+          {"warnings", volume_backup_warnings(state, now.date_ms())}};
 }
 
 Result<ApiTask> begin_volume_backup(ApiCall& call) {

@@ -106,7 +106,7 @@ Task<Result<BackupWork::Snapshots>> BackupWork::save(core::Index id, VolumeJob j
   const container::StatePtr view = context_.view();
   container::VolumeSnapshot description{
       .cluster = core::text_of(view->cluster.identity),
-      .at_ms = context_.jobs.timers.wall_now(),
+      .at_ms = context_.jobs.plausible_now().date_ms(),
       .set_size = static_cast<std::uint32_t>(job.transfers.size())};
   Snapshots snapshots;
   for (const container::VolumeTransfer& one : job.transfers) {
@@ -155,11 +155,18 @@ Task<Result<void>> BackupWork::apply_retention(VolumeJob job) {
   const std::vector<container::VolumeSnapshot> filters = retention_filters(*view, job);
   if (filters.empty()) co_return Result<void>();
   CO_TRY(const ports::RepositoryAccess access, context_.access());
-  for (const container::VolumeSnapshot& filter : filters) {
-    CO_TRY_VOID(
-        co_await context_.repository.expire(access, filter, view->volume_backups.settings.keep));
+  const core::PlausibleTime now = context_.jobs.plausible_now();
+  if (now.is_paused()) {
+    co_return core::fail(Errc::conflict, "the clocks of the nodes do not agree");
   }
-  const core::WallMs now_ms = context_.jobs.timers.wall_now();
+  // The list fails if it is too long, and the retention is what shortens it.
+  const auto listed = co_await context_.repository.list(access);
+  const auto snapshots = listed.value_or(std::vector<container::VolumeSnapshot>());
+  for (const container::VolumeSnapshot& filter : filters) {
+    const container::Retention keep = retention_for(*view, filter, snapshots, now);
+    CO_TRY_VOID(co_await context_.repository.expire(access, filter, keep));
+  }
+  const core::WallMs now_ms = now.date_ms();
   const bool prunes = is_prune_due(*view, now_ms);
   if (prunes) CO_TRY_VOID(co_await context_.repository.prune(access));
   if (prunes || !view->volume_backups.retention_problem.empty()) {

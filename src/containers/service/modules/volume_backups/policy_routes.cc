@@ -85,7 +85,7 @@ Task<container::Words> repository_warnings(const BackupContext& context) {
     checks.start(node.first, context.send(node.first, check, kBackupCallTimeout));
   }
   const auto results = co_await checks.results();
-  container::Words warnings = volume_backup_warnings(*view, context.jobs.timers.wall_now());
+  container::Words warnings = volume_backup_warnings(*view, context.jobs.plausible_now().date_ms());
   for (const auto& result : results) {
     if (!result.second) warnings.push_back(result.second.error().context);
   }

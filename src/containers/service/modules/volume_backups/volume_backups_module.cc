@@ -55,7 +55,8 @@ Task<void> VolumeBackupsModule::keep_schedule() {
     const bool is_leader = jobs.service.status().is_leader;
     if (is_leader) co_await begin_due_backup();
     co_await remove_leftover_snapshots();
-    container::Words warnings = volume_backup_warnings(*context_.view(), jobs.timers.wall_now());
+    container::Words warnings =
+        volume_backup_warnings(*context_.view(), jobs.plausible_now().date_ms());
     for (const std::string& warning : warnings) {
       if (std::ranges::count(logged, warning) == 0) jobs.log_warning(warning);
     }
@@ -65,17 +66,22 @@ Task<void> VolumeBackupsModule::keep_schedule() {
 
 Task<void> VolumeBackupsModule::begin_due_backup() {
   const container::StatePtr view = context_.view();
-  const auto group = next_due_backup(*view, context_.jobs.timers.wall_now());
+  const core::WallMs now_ms = context_.jobs.plausible_now().date_ms();
+  const auto group = next_due_backup(*view, now_ms, attempts_);
   if (!group) co_return;
+  std::erase_if(attempts_,
+                [&view](const auto& one) { return !view->volumes.rows.contains(one.first); });
   auto job = plan_backup_job(*view, *group);
   Result<core::Index> begun = job.map([](const VolumeJob&) { return core::Index{}; });
   if (job) begun = co_await begin(std::move(*job), view->applied);
-  if (begun || begun.error().code == Errc::unavailable || begun.error().code == Errc::unknown) {
+  if (!begun && (begun.error().code == Errc::unavailable || begun.error().code == Errc::unknown)) {
     co_return;
   }
+  for (const container::VolumeKey& key : group->volumes) attempts_[key] = now_ms;
+  if (begun) co_return;
   const container::Command failure = container::FailVolumeBackup{
       group->volumes, begun.error().context.substr(0, kMaxJobErrorBytes),
-      context_.jobs.timers.wall_now()};
+      context_.jobs.plausible_now().date_ms()};
   (void)co_await context_.jobs.service.propose(failure);
 }
 
@@ -172,7 +178,7 @@ std::vector<Sample> VolumeBackupsModule::samples() const {
   }
   if (view->volume_backups.settings.repository.empty()) return samples;
   for (const auto& [key, row] : view->volumes.rows) {
-    const auto status = backup_status_of(*view, key, context_.jobs.timers.wall_now());
+    const auto status = backup_status_of(*view, key, context_.jobs.plausible_now().date_ms());
     if (status.health == BackupHealth::off) continue;
     const bool is_sound =
         status.health == BackupHealth::ok || status.health == BackupHealth::pending;

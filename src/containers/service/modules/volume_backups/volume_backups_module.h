@@ -37,6 +37,7 @@ class VolumeBackupsModule final : public Module {
   BackupWork work_{context_};
   WriterFreezer freezer_{context_};
   QuotaKeeper quotas_{context_};
+  container::BackupAttempts attempts_;
   std::set<core::Index> cleaned_;  // Ended jobs that have no CephFS snapshot any more.
 };
 

@@ -22,7 +22,7 @@ bool AclFilter::matches(const AclEntry& entry) const {
 }
 
 core::Result<AclFilter> read_acl_filter(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   AclFilter filter;
   filter.type = static_cast<AclResourceType>(in.i8("resource type"));
   filter.name = in.nullable_string("resource name");

@@ -16,7 +16,7 @@ constexpr std::array kConfigKinds{ConfigKind::topic, ConfigKind::broker, ConfigK
 
 core::Result<ConfigResourcesRequest> read_config_resources(std::string_view body,
                                                            const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   ConfigResourcesRequest request;
   if (header.version == 0) {
     request.types.insert(ConfigKind::client_metrics);

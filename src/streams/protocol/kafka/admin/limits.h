@@ -8,10 +8,6 @@ namespace kafka {
 /// Array elements in one admin request, over all of its arrays. Bounds the memory for its response.
 inline constexpr std::size_t kMaxAdminElements = 100'000;
 
-/// The same for DescribeTopicPartitions and ListPartitionReassignments, in which
-/// `kafka-topics --describe` names every topic and partition of the cluster.
-inline constexpr std::size_t kMaxDescribedElements = 1'000'000;
-
 /// Partitions in one DescribeTopicPartitions response: Kafka's max.request.partition.size.limit.
 inline constexpr std::int32_t kMaxPagePartitions = 2'000;
 

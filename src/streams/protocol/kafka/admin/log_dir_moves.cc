@@ -9,7 +9,7 @@ namespace kafka {
 
 core::Result<std::vector<LogDirMove>> read_log_dir_moves(std::string_view body,
                                                          const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   std::vector<LogDirMove> moves;
   const std::size_t directories = in.array("directories");
   for (std::size_t i = 0; i < directories && in.ok(); ++i) {

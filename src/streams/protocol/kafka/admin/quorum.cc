@@ -44,7 +44,7 @@ void write_quorum_nodes(Writer& out, const std::vector<Broker>& nodes) {
 }  // namespace
 
 core::Result<QuorumRequest> read_quorum(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   QuorumRequest request;
   const std::size_t topics = in.array("topics");
   for (std::size_t i = 0; i < topics && in.ok(); ++i) {

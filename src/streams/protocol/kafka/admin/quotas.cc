@@ -34,7 +34,7 @@ Quotas check_quota_component(const QuotasRequest::Component& component) {
 }  // namespace
 
 core::Result<QuotasRequest> read_quotas(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   QuotasRequest request;
   const std::size_t count = in.array("components");
   for (std::size_t i = 0; i < count && in.ok(); ++i) {

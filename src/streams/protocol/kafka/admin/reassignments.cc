@@ -41,7 +41,7 @@ void write_broker_ids(Writer& out, std::initializer_list<std::int32_t> ids) {
 }  // namespace
 
 core::Result<ReassignRequest> read_reassign(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   ReassignRequest request;
   (void)in.i32("timeout");
   if (header.version >= 1) {
@@ -73,7 +73,7 @@ void write_reassigned(Writer& out, std::int16_t version, bool allows_factor_chan
 
 core::Result<ListReassignmentsRequest> read_list_reassignments(std::string_view body,
                                                                const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxDescribedElements);
+  Reader in = request_reader(body, header);
   ListReassignmentsRequest request;
   (void)in.i32("timeout");
   request.topics = read_some_partitions(in);
@@ -102,7 +102,7 @@ void write_reassignments(Writer& out, const Reassignments& response) {
 }
 
 core::Result<ElectRequest> read_elect(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   ElectRequest request;
   if (header.version >= 1) request.type = static_cast<ElectionType>(in.i8("election type"));
   request.topics = read_some_partitions(in);

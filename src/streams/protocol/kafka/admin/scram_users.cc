@@ -7,7 +7,7 @@ namespace kafka {
 
 core::Result<ScramUsersRequest> read_scram_users(std::string_view body,
                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxAdminElements);
+  Reader in = request_reader(body, header, kMaxAdminElements);
   ScramUsersRequest request;
   const std::size_t count = in.nullable_array("users").value_or(0);
   for (std::size_t i = 0; i < count && in.ok(); ++i) {

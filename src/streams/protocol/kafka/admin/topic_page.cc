@@ -31,7 +31,7 @@ void write_paged_partition(Writer& out, const MetadataAnswer::Partition& partiti
 }  // namespace
 
 core::Result<TopicPageRequest> read_topic_page(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible, kMaxDescribedElements);
+  Reader in = request_reader(body, header);
   TopicPageRequest request;
   const std::size_t count = in.array("topics");
   for (std::size_t i = 0; i < count && in.ok(); ++i) {

@@ -59,7 +59,7 @@ void write_share(Writer& out, const std::vector<DescribedConsumerGroup::Partitio
 
 core::Result<ConsumerHeartbeatRequest> read_consumer_heartbeat(std::string_view body,
                                                                const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   ConsumerHeartbeatRequest request;
   request.group = std::string(in.string("group id"));
   request.member = std::string(in.string("member id"));
@@ -99,7 +99,7 @@ void write_consumer_heartbeat(Writer& out, const ConsumerHeartbeatAnswer& answer
 
 core::Result<GroupNames> read_describe_consumers(std::string_view body,
                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   GroupNames request = read_group_names(in);
   request.wants_operations = in.boolean("include authorized operations");
   in.end_struct();

@@ -4,7 +4,7 @@ namespace kafka {
 
 core::Result<FindCoordinatorRequest> read_find_coordinator(std::string_view body,
                                                            const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   FindCoordinatorRequest request;
   if (header.version < 4) request.keys.emplace_back(in.string("key"));
   if (header.version >= 1) request.kind = in.i8("key type");
@@ -55,7 +55,7 @@ GroupNames read_group_names(Reader& in) {
 }
 
 core::Result<GroupNames> read_describe_groups(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   GroupNames request = read_group_names(in);
   if (header.version >= 3) request.wants_operations = in.boolean("include authorized operations");
   in.end_struct();
@@ -91,7 +91,7 @@ void write_describe_groups(Writer& out, std::int16_t version,
 
 core::Result<ListGroupsRequest> read_list_groups(std::string_view body,
                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   ListGroupsRequest request;
   const auto read = [&in](std::vector<std::string>& names, const char* field) {
     const std::size_t count = in.array(field);
@@ -119,7 +119,7 @@ void write_list_groups(Writer& out, std::int16_t version, const ListedGroups& li
 }
 
 core::Result<GroupNames> read_delete_groups(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   GroupNames request = read_group_names(in);
   in.end_struct();
   TRY_VOID(in.finish());

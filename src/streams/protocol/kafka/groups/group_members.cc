@@ -5,7 +5,7 @@
 namespace kafka {
 
 core::Result<JoinGroupRequest> read_join_group(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   JoinGroupRequest request;
   request.group = std::string(in.string("group id"));
   request.session_ms = in.i32("session timeout");
@@ -58,7 +58,7 @@ void write_join_group(Writer& out, std::int16_t version, const JoinGroupAnswer& 
 }
 
 core::Result<SyncGroupRequest> read_sync_group(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   SyncGroupRequest request;
   request.group = std::string(in.string("group id"));
   request.generation = in.i32("generation id");
@@ -95,7 +95,7 @@ void write_sync_group(Writer& out, std::int16_t version, const SyncGroupAnswer& 
 }
 
 core::Result<HeartbeatRequest> read_heartbeat(std::string_view body, const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   HeartbeatRequest request;
   request.group = std::string(in.string("group id"));
   request.generation = in.i32("generation id");
@@ -114,7 +114,7 @@ void write_heartbeat(Writer& out, std::int16_t version, ErrorCode error) {
 
 core::Result<LeaveGroupRequest> read_leave_group(std::string_view body,
                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   LeaveGroupRequest request;
   request.group = std::string(in.string("group id"));
   if (header.version < 3) {

@@ -61,7 +61,7 @@ void write_outcomes(Writer& out, const std::vector<OffsetCommitAnswer::Topic>& t
 
 core::Result<OffsetCommitRequest> read_offset_commit(std::string_view body,
                                                      const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   OffsetCommitRequest request;
   request.group = std::string(in.string("group id"));
   request.generation = in.i32("generation id");
@@ -86,7 +86,7 @@ void write_offset_commit(Writer& out, std::int16_t version, const OffsetCommitAn
 
 core::Result<OffsetDeleteRequest> read_offset_delete(std::string_view body,
                                                      const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   OffsetDeleteRequest request;
   request.group = std::string(in.string("group id"));
   request.topics = read_all_partitions(in);
@@ -102,7 +102,7 @@ void write_offset_delete(Writer& out, const OffsetDeleteAnswer& answer) {
 
 core::Result<OffsetFetchRequest> read_offset_fetch(std::string_view body,
                                                    const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   OffsetFetchRequest request;
   if (header.version < 8) {
     OffsetFetchRequest::Group group;

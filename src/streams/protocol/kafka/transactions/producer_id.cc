@@ -4,7 +4,7 @@ namespace kafka {
 
 core::Result<ProducerIdRequest> read_producer_id(std::string_view body,
                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   ProducerIdRequest request;
   if (const auto id = in.nullable_string("transactional id")) {
     request.transactional_id = std::string(*id);

@@ -4,7 +4,7 @@ namespace kafka {
 
 core::Result<DescribeProducersRequest> read_describe_producers(std::string_view body,
                                                                const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   DescribeProducersRequest request;
   request.topics = read_all_partitions(in);
   in.end_struct();
@@ -41,7 +41,7 @@ void write_describe_producers(Writer& out, const DescribedProducers& answer) {
 
 core::Result<TransactionNames> read_describe_transactions(std::string_view body,
                                                           const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   TransactionNames request;
   const std::size_t ids = in.array("transactional ids");
   for (std::size_t i = 0; i < ids && in.ok(); ++i) {
@@ -77,7 +77,7 @@ void write_describe_transactions(Writer& out, const std::vector<DescribedTransac
 
 core::Result<ListTransactionsRequest> read_list_transactions(std::string_view body,
                                                              const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   ListTransactionsRequest request;
   const std::size_t states = in.array("states");
   for (std::size_t i = 0; i < states && in.ok(); ++i)

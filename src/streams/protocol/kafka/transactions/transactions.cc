@@ -19,7 +19,7 @@ TransactionalProducer read_named_producer(Reader& in) {
 
 core::Result<AddPartitionsRequest> read_add_partitions(std::string_view body,
                                                        const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   AddPartitionsRequest request;
   request.producer = read_named_producer(in);
   request.topics = read_all_partitions(in);
@@ -30,7 +30,7 @@ core::Result<AddPartitionsRequest> read_add_partitions(std::string_view body,
 
 core::Result<AddOffsetsRequest> read_add_offsets(std::string_view body,
                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   AddOffsetsRequest request;
   request.producer = read_named_producer(in);
   request.group = std::string(in.string("group id"));
@@ -41,7 +41,7 @@ core::Result<AddOffsetsRequest> read_add_offsets(std::string_view body,
 
 core::Result<EndTransactionRequest> read_end_transaction(std::string_view body,
                                                          const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   EndTransactionRequest request;
   request.producer = read_named_producer(in);
   request.commits = in.boolean("committed");
@@ -52,7 +52,7 @@ core::Result<EndTransactionRequest> read_end_transaction(std::string_view body,
 
 core::Result<TransactionOffsetsRequest> read_transaction_offsets(std::string_view body,
                                                                  const RequestHeader& header) {
-  Reader in(body, header.flexible);
+  Reader in = request_reader(body, header);
   TransactionOffsetsRequest request;
   request.producer.transactional_id = std::string(in.string("transactional id"));
   request.commit.group = std::string(in.string("group id"));

@@ -1,8 +1,8 @@
-#include "streams/engine/lifecycle/expiry_clock.h"
+#include "base/cluster/expiry_clock.h"
 
 #include <gtest/gtest.h>
 
-namespace drivers {
+namespace cluster {
 namespace {
 
 using std::chrono::minutes;
@@ -67,4 +67,4 @@ TEST(ExpiryClockTest, AStartGoesOnFromWhatTheLogHeardLast) {
 }
 
 }  // namespace
-}  // namespace drivers
+}  // namespace cluster

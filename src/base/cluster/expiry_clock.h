@@ -4,7 +4,7 @@
 
 #include "base/core/time.h"
 
-namespace drivers {
+namespace cluster {
 
 /// The time by which streams expire: the machine's wall clock, but for its jumps (rule P16). A
 /// clock that is set a day forward must not delete what has a day to live, and one that is set back
@@ -43,4 +43,4 @@ class ExpiryClock {
   std::optional<Jump> jump_;
 };
 
-}  // namespace drivers
+}  // namespace cluster

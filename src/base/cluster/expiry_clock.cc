@@ -1,8 +1,8 @@
-#include "streams/engine/lifecycle/expiry_clock.h"
+#include "base/cluster/expiry_clock.h"
 
 #include <cstdlib>
 
-namespace drivers {
+namespace cluster {
 namespace {
 
 core::WallMs ms(core::Time time) {
@@ -40,4 +40,4 @@ core::WallMs ExpiryClock::look(core::Time monotonic, core::WallMs wall) {
   return ms(monotonic) + offset_;
 }
 
-}  // namespace drivers
+}  // namespace cluster
