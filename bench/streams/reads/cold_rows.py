@@ -182,5 +182,5 @@ def memory(folder: pathlib.Path, _: int) -> None:
             far.restart_cold()
             idle = mib("VmRSS")
             served = asyncio.run(read_all_slowly(port, requests))
-            report(f"memory for 1,000 slow cold {name} readers, MiB", [mib("VmHWM") - idle], "the two cache flags allow 512")
+            report(f"memory for 1,000 slow cold {name} readers, MiB", [mib("VmHWM") - idle], "the default flags allow 2,685")
             report("  readers that were not refused", [served])

@@ -8,7 +8,7 @@ from s3_credentials_test import front, s3  # noqa: F401
 from s3_server import ENV
 
 
-def test_a_batch_deletion_has_one_checksum(new_node, front):  # noqa: F811
+def test_a_batch_deletion_has_one_checksum(new_node, front):
     checksums = []
 
     def intercept(request):
@@ -22,7 +22,7 @@ def test_a_batch_deletion_has_one_checksum(new_node, front):  # noqa: F811
 
 
 @pytest.mark.parametrize(("behavior", "reason"), [("rejects", "does not implement conditional writes"), ("ignores", "conditional write")])
-def test_a_backup_to_a_store_without_conditional_writes_is_refused_at_the_start(node, s3, front, behavior, reason):  # noqa: F811
+def test_a_backup_to_a_store_without_conditional_writes_is_refused_at_the_start(node, s3, front, behavior, reason):
     def intercept(request):
         if request.command != "PUT" or "if-none-match" not in request.headers:
             return None

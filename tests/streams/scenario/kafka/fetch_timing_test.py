@@ -58,7 +58,7 @@ def deviations(address):
     return [(case, result) for case, result in zip(GRID, waited, strict=True) if result != should_wait(*case)]
 
 
-def test_a_fetch_responds_by_the_rule(new_kafka_node):  # noqa: F811
+def test_a_fetch_responds_by_the_rule(new_kafka_node):
     assert deviations(new_kafka_node().start().kafka) == []
 
 

@@ -72,7 +72,7 @@ def follow_in_typescript(url, live, token_url):
     return run("follow_with_jwts.mjs", url, live, token_url, timeout=300)
 
 
-def test_the_official_clients_follow_a_stream_through_ten_expiries_and_a_key_rotation(unstarted, tmp_path):  # noqa: F811
+def test_the_official_clients_follow_a_stream_through_ten_expiries_and_a_key_rotation(unstarted, tmp_path):
     node, old, new = unstarted.node, SigningKey(tmp_path, "old", "EdDSA"), SigningKey(tmp_path, "new", "EdDSA")
     with JwksServer(*make_certificate(tmp_path)) as jwks, TokenServer(old) as tokens:
         jwks.keys = [old.jwk()]
@@ -100,7 +100,7 @@ def test_the_official_clients_follow_a_stream_through_ten_expiries_and_a_key_rot
         tokens.shutdown()
 
 
-def test_no_record_is_sent_after_an_expiry(app):  # noqa: F811
+def test_no_record_is_sent_after_an_expiry(app):
     expiry = time.time() + 3
     token = app.key.sign("read:chat/", exp=expiry)
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -111,7 +111,7 @@ def test_no_record_is_sent_after_an_expiry(app):  # noqa: F811
         assert "timely" in events.result().text and "late" not in events.result().text
 
 
-def test_no_fetch_responds_after_an_expiry(app):  # noqa: F811
+def test_no_fetch_responds_after_an_expiry(app):
     assert app.call("PUT", "chat-t/0", app.admin).status_code == 201
     wire, _ = app.kafka_connection(app.key.sign("read:chat", lifetime_sec=2))
     partition = struct.pack(">ih6siiqi", 1, 6, b"chat-t", 1, 0, 0, 1 << 20)
@@ -121,7 +121,7 @@ def test_no_fetch_responds_after_an_expiry(app):  # noqa: F811
         assert wire.recv(1) == b""
 
 
-def test_a_providers_claims_become_grants_on_the_users_own_streams(unstarted, tmp_path):  # noqa: F811
+def test_a_providers_claims_become_grants_on_the_users_own_streams(unstarted, tmp_path):
     key = SigningKey(tmp_path, "key", "EdDSA")
     write_issuers(tmp_path, public_keys=["key.pem"], grant_rules=OWN_STREAMS)
     unstarted.node.start()
@@ -139,7 +139,7 @@ def test_a_providers_claims_become_grants_on_the_users_own_streams(unstarted, tm
 
 
 @pytest.mark.parametrize(("subject", "error"), [("ann", 0), ("bob", 58)])
-def test_a_kafka_connection_keeps_its_principal(app, subject, error):  # noqa: F811
+def test_a_kafka_connection_keeps_its_principal(app, subject, error):
     wire, _ = app.kafka_connection(app.key.sign("read:chat"))
     with wire:
         response = app.authenticate(wire, "OAUTHBEARER", f"n,,\1auth=Bearer {app.key.sign('manage:chat', sub=subject)}\1\1")
@@ -147,7 +147,7 @@ def test_a_kafka_connection_keeps_its_principal(app, subject, error):  # noqa: F
     assert (b"cannot change the principal" in response) == (error != 0)
 
 
-def test_a_plain_password_may_be_the_whole_token(app):  # noqa: F811
+def test_a_plain_password_may_be_the_whole_token(app):
     name, _, secret = app.admin.partition(".")
     for password, reason in ((secret, b"\0\0"), (app.admin, b"\0\0"), (app.admin + "x", b"the password is SECRET"),
                              (app.key.sign("read:chat"), b"OAUTHBEARER")):

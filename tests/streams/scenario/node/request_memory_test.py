@@ -62,7 +62,7 @@ def peak_bytes(node):
 
 
 @pytest.fixture
-def capped(new_kafka_node):  # noqa: F811
+def capped(new_kafka_node):
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 65536), most))
     node = new_kafka_node(**{flag: f"{mib}MiB" for flag, mib in FLAGS_MIB.items()}).start()
