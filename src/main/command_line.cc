@@ -244,9 +244,8 @@ int run_command_line(const std::vector<std::string>& words) {
   const Invocation invocation{parsed.arguments,
                               Flags(parsed.command->flags, parsed.given, process_variable),
                               parsed.command->path};
-  if (const auto checked = check_dry_run_variable(*parsed.command, process_variable); !checked) {
-    return complain(invocation.command, checked.error());
-  }
+  const auto checked = check_dry_run_variable(*parsed.command, invocation.flags, process_variable);
+  if (!checked) return complain(invocation.command, checked.error());
   return parsed.command->run(invocation);
 }
 

@@ -18,11 +18,18 @@ constexpr auto kExemptFromDryRun = std::to_array<std::string_view>({
     "network ls", "network inspect", "volume ls", "volume jobs", "volume backups",
     "volume backup-status", "drive ls", "storage status", "registry ls", "config ls",
     "config inspect", "secret ls", "secret inspect", "settings get", "backup status", "token ls",
-    "doctor", "fsck", "openapi", "completion",
+    "consume", "doctor", "fsck", "openapi", "completion",
     // A server and its helper processes must start in any environment.
     "serve", "daemon", "network-agent", "drive-worker", "git-worker", "guard", "stop-node",
 });
 // clang-format on
+
+/// Whether the flags select a mode of the command that only reports.
+bool only_reports(const CommandSpec& command, const Flags& flags) {
+  if (command.path == "admin abandon-objects") return !flags.is_typed("i-accept-loss");
+  const bool has_status = command.path == "admin erase" || command.path == "topic compact";
+  return has_status && flags.on("status").value_or(false);
+}
 
 }  // namespace
 
@@ -30,10 +37,11 @@ std::span<const std::string_view> commands_exempt_from_dry_run() {
   return kExemptFromDryRun;
 }
 
-core::Result<void> check_dry_run_variable(const CommandSpec& command,
+core::Result<void> check_dry_run_variable(const CommandSpec& command, const Flags& given,
                                           const Environment& environment) {
   if (std::ranges::count(command.flags, "dry-run", &FlagSpec::name) > 0) return {};
   if (std::ranges::count(kExemptFromDryRun, command.path) > 0) return {};
+  if (only_reports(command, given)) return {};
   const Flags flags({dry_run_flag("")}, {}, environment);
   TRY(const bool is_dry_run, flags.on("dry-run"));
   if (!is_dry_run) return {};

@@ -13,7 +13,7 @@ namespace app {
 std::span<const std::string_view> commands_exempt_from_dry_run();
 
 /// invalid: the environment asks for a dry run, and the command would change something instead.
-core::Result<void> check_dry_run_variable(const CommandSpec& command,
+core::Result<void> check_dry_run_variable(const CommandSpec& command, const Flags& given,
                                           const Environment& environment);
 
 }  // namespace app

@@ -13,6 +13,18 @@ core::WallMs monotonic_ms(ClockReading reading) {
 
 }  // namespace
 
+core::WallMs last_known_time(const Nodes& nodes, core::NodeId self) {
+  const NodeRow* own = nodes.find(self);
+  if (own != nullptr && own->told_ms != 0) return own->told_ms;
+  core::WallMs latest_ms = 0;
+  for (const auto& [id, row] : nodes.rows) {
+    // A node that adopted the time of a live one could not show that this time is wrong.
+    if (id != self && !row.fenced) return 0;
+    latest_ms = std::max(latest_ms, row.told_ms);
+  }
+  return latest_ms;
+}
+
 PlausibleClock::PlausibleClock(const Options& options, ClockReading reading)
     : options_(options),
       own_(reading.monotonic, reading.wall_ms, options.last_report_ms),

@@ -17,13 +17,17 @@ struct ClockReading {
   core::WallMs wall_ms = 0;
 };
 
+/// The time with which a starting node compares its clock: its own last report, or else the latest
+/// one of a cluster that has no other live node. 0: there is none.
+core::WallMs last_known_time(const Nodes& nodes, core::NodeId self);
+
 /// Derives the plausible time from this node's wall clock, its monotonic clock, and the times that
 /// the other nodes report. Both services date and delete by it.
 class PlausibleClock {
  public:
   struct Options {
     core::NodeId self{};
-    core::WallMs last_report_ms = 0;  // This node's last report before its start; 0: none.
+    core::WallMs last_report_ms = 0;                      // See last_known_time().
     core::WallMs tolerance_ms = ClockComparison::kApart;  // Between the clocks of two nodes.
     bool is_paused = false;                               // By the operator.
   };

@@ -131,8 +131,10 @@ class GrantDeriver {
              value.find_first_of(separators_) != std::string::npos;
     };
     if (std::erase_if(values, is_unusable) > 0) {
-      note(fmt::format("its claim '{}' is empty, or contains a control character or one of '{}'",
-                       claim, separators_));
+      note(
+          fmt::format("its claim '{}' is empty, '.' or '..', or contains a control character or "
+                      "one of '{}'",
+                      claim, separators_));
     }
     return values;
   }
@@ -175,8 +177,15 @@ core::Result<void> check_grant_template(const std::string& text,
         core::Errc::invalid,
         fmt::format("must start with one of the issuer's prefixes: {}", fmt::join(prefixes, " ")));
   }
+  if (text.ends_with('*') || text.find("${") != std::string::npos) {
+    return core::fail(core::Errc::invalid,
+                      "needs no '*' after a prefix, and no '$' before {CLAIM}");
+  }
   constexpr std::string_view kSeparators = "/.-_:@+~";
   for (const Placeholder& one : grant.placeholders) {
+    if (one.claim.starts_with(' ') || one.claim.ends_with(' ')) {
+      return core::fail(core::Errc::invalid, "must have no space around the name in {CLAIM}");
+    }
     const bool ends_name = grant.head.is_exact && &one == &grant.placeholders.back();
     const bool is_closed =
         one.suffix.empty() ? ends_name : kSeparators.find(one.suffix.front()) != std::string::npos;

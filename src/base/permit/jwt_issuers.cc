@@ -45,6 +45,10 @@ core::Result<void> read_conditions(const nlohmann::json& value, GrantRule& rule)
   for (const auto& [claim, wanted] : value.items()) {
     const bool is_literal = wanted.is_boolean() || wanted.is_number_integer();
     TRY_VOID(read_setting(is_literal ? nlohmann::json(wanted.dump()) : wanted, rule.when[claim]));
+    if ((claim == "scope" || claim == "scp") && rule.when[claim].find(' ') != std::string::npos) {
+      return core::fail(core::Errc::invalid,
+                        fmt::format("'when' takes one scope, not '{}'", rule.when[claim]));
+    }
   }
   return {};
 }
@@ -59,9 +63,14 @@ core::Result<void> read_setting(const nlohmann::json& value, std::vector<GrantRu
   };
   if (!value.is_array() || value.empty() || value.size() > kMaxIssuerList) return malformed();
   for (const nlohmann::json& entry : value) {
-    if (!entry.contains("grants") || entry.size() != 1 + entry.count("when")) return malformed();
     GrantRule& rule = into.emplace_back();
-    if (!read_setting(entry["grants"], rule.grants) || rule.grants.empty()) return malformed();
+    const bool is_valid = entry.contains("grants") && entry.size() == 1 + entry.count("when") &&
+                          read_setting(entry["grants"], rule.grants) && !rule.grants.empty();
+    if (!is_valid) {
+      return core::fail(core::Errc::invalid,
+                        fmt::format("{}; rule {} is {:.200}", malformed().value().context,
+                                    into.size(), entry.dump()));
+    }
     if (entry.contains("when")) TRY_VOID(read_conditions(entry["when"], rule));
   }
   return {};

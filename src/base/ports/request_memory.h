@@ -35,6 +35,9 @@ class RequestMemory {
   static constexpr core::Time kShortStall = std::chrono::milliseconds(100);
   /// The same for any other request, including those of its own client.
   static constexpr core::Time kLongStall = std::chrono::seconds(1);
+  /// How long a request waits for room. It outlasts kLongStall.
+  static constexpr core::Time kPatience = 2 * kLongStall;
+  static constexpr core::Time kPollInterval = std::chrono::milliseconds(50);
 
   struct Stats {
     std::size_t limit_bytes = 0;

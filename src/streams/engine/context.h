@@ -49,7 +49,9 @@ struct EngineContext {
             ports.executor, ports.store, [this](core::ObjectId id) { return stored_object(id); },
             how.block_cache_bytes, how.reads),
         expiry(who, how.least_slack_ms),
-        clock({.self = who.node, .last_report_ms = told_ms(), .is_paused = how.is_retention_paused},
+        clock({.self = who.node,
+               .last_report_ms = cluster::last_known_time(view()->nodes, who.node),
+               .is_paused = how.is_retention_paused},
               read_clocks()),
         upload_wanted(ports.executor),
         expiry_settled(ports.executor) {}

@@ -37,6 +37,8 @@ EngineGauges EngineStatus::gauges() const {
 std::vector<std::string> EngineStatus::retention_warnings() const {
   std::vector<std::string> warnings;
   if (context_.options.is_retention_paused) warnings.emplace_back(kRetentionPausedWarning);
+  const core::WallMs jump_ms = context_.clock.doubted();
+  if (jump_ms != 0) warnings.push_back(clock_jump_warning(jump_ms));
   const std::vector<core::NodeId> apart = context_.clock.dissenters();
   if (!apart.empty()) warnings.push_back(clock_disagreement_warning(apart));
   return warnings;

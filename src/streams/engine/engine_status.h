@@ -85,7 +85,7 @@ class EngineStatus {
   /// The partitions whose last key compaction failed, with the reasons.
   const std::map<core::StreamId, std::string>& cleaner_errors() const;
   EngineGauges gauges() const;
-  /// The reasons why this node deletes nothing by age. Empty: it does.
+  /// The reasons why this node deletes late or not at all by age.
   std::vector<std::string> retention_warnings() const;
   WalStatus wal() const;
   StreamTail tail(core::StreamId id, const stream::StreamRow& row) const;

@@ -8,8 +8,6 @@
 namespace drivers {
 namespace {
 
-constexpr core::Time kRoomPollInterval = std::chrono::milliseconds(50);
-
 std::size_t bytes_in(const stream::ReadReply& reply) {
   std::size_t bytes = 0;
   for (const stream::BatchSlice& slice : reply.slices) bytes += slice.batches.size();
@@ -48,7 +46,7 @@ ports::Task<bool> ServeThread::wait_for_room(ports::HttpExchange& exchange,
                                              ports::MemoryHold& memory, std::size_t bytes,
                                              core::Time give_up) const {
   while (clock.now() < give_up && !ending) {
-    const ports::HttpWake wake = co_await exchange.wait(kRoomPollInterval);
+    const ports::HttpWake wake = co_await exchange.wait(ports::RequestMemory::kPollInterval);
     if (wake == ports::HttpWake::peer_gone) break;
     if (memory.resize(bytes)) co_return true;
   }

@@ -55,8 +55,7 @@ struct ServeOptions {
 /// What the handlers of one network thread share. Used on that thread only.
 class ServeThread {
  public:
-  /// Outlasts the time after which the budget ends any stalled request.
-  static constexpr core::Time kRoomPatience = 2 * ports::RequestMemory::kLongStall;
+  static constexpr core::Time kRoomPatience = ports::RequestMemory::kPatience;
   static constexpr const char* kOverloaded =
       "this node is overloaded: too many responses are waiting for slow clients to read them";
 

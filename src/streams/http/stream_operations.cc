@@ -74,6 +74,17 @@ ports::Task<core::HttpResponse> trim_stream(ServeThread& thread, std::string nam
   }
 }
 
+/// The room that is taken before a batch is built, so that a waiting request holds no batch.
+std::size_t expected_batch_bytes(const core::HttpRequest& request) {
+  return request.body.size() + request.body.size() / 64;
+}
+
+ports::Task<bool> await_batch_room(ServeThread& thread, ports::HttpExchange& exchange,
+                                   ports::MemoryHold& memory) {
+  return thread.wait_for_room(exchange, memory, expected_batch_bytes(exchange.request()),
+                              thread.clock.now() + ServeThread::kRoomPatience);
+}
+
 core::HttpResponse answer_no_memory() {
   return durable::answer_unavailable(
       "the server has no memory left for request bodies; retry later");
@@ -114,6 +125,11 @@ ports::Task<core::HttpResponse> append_or_trim(ServeThread& thread, const RouteC
     if (refusal) co_return std::move(*refusal);
     co_return co_await trim_stream(thread, std::move(name), **before, request.target);
   }
+  ports::MemoryHold memory(call.exchange.memory());
+  if (!memory.resize(expected_batch_bytes(request))) {
+    const bool has_room = co_await await_batch_room(thread, call.exchange, memory);
+    if (!has_room) co_return answer_no_memory();
+  }
   const bool is_large = thread.options.aside && request.body.size() >= kLargeBody;
   durable::Parsed<stream::AppendRequest> append;
   if (is_large) {
@@ -124,7 +140,6 @@ ports::Task<core::HttpResponse> append_or_trim(ServeThread& thread, const RouteC
         durable::parse_append(std::move(name), request, thread.framer, thread.clock.wall_now());
   }
   if (!append) co_return durable::answer_refusal(append.error());
-  ports::MemoryHold memory(call.exchange.memory());
   if (!memory.resize(append->batch.bytes.size())) co_return answer_no_memory();
   if (const auto tags = durable::if_match_of(request.fields)) {
     const auto facts = co_await thread.on_logic(thread.service().facts(append->name));
@@ -155,6 +170,11 @@ ports::Task<core::HttpResponse> create_stream(ServeThread& thread, const RouteCa
     if (!source) co_return durable::answer_error(source.error(), request.target);
     create->config.content_type = source->config.content_type;
   }
+  ports::MemoryHold memory(call.exchange.memory());
+  if (!memory.resize(expected_batch_bytes(request))) {
+    const bool has_room = co_await await_batch_room(thread, call.exchange, memory);
+    if (!has_room) co_return answer_no_memory();
+  }
   if (thread.options.aside && request.body.size() >= kLargeBody) {
     auto adding = add_large(std::move(*create), request.body);
     create = co_await ports::run_on(*thread.options.aside, std::move(adding));
@@ -163,7 +183,6 @@ ports::Task<core::HttpResponse> create_stream(ServeThread& thread, const RouteCa
   }
   const bool is_good = create->invalid_body.empty();
   const std::size_t bytes = create->content.bytes.size();
-  ports::MemoryHold memory(call.exchange.memory());
   if (!memory.resize(bytes)) co_return answer_no_memory();
   const auto reply = co_await thread.on_logic(thread.service().create(std::move(*create)));
   if (!reply)

@@ -70,6 +70,10 @@ TEST(GrantRulesTest, AnUnsafeRuleIsRefusedAtTheStart) {
   for (const char* grant : {"read:u/{sub/", "read:u/{}/", "read:u/}a{/"}) {
     EXPECT_THAT(grants(rule(grant)), HasSubstr("malformed placeholder")) << grant;
   }
+  EXPECT_THAT(grants(rule("read:u/*")), HasSubstr("needs no '*'"));
+  EXPECT_THAT(grants(rule("read:u/${sub}/")), HasSubstr("no '$'"));
+  EXPECT_THAT(grants(rule("read:u/{ sub }/")), HasSubstr("no space"));
+  EXPECT_THAT(grants(R"([{"when":{"scope":"a b"},"grants":["read:u/"]}])"), HasSubstr("one scope"));
   EXPECT_THAT(grants(rule("admin")), HasSubstr("must be read, append or manage"));
   for (const char* rules :
        {"[]", "[1]", R"([{"grants":[]}])", R"([{"grants":["read:u/"],"if":1}])"}) {

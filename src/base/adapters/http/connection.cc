@@ -163,7 +163,10 @@ ports::Task<bool> Connection::next_request() {
   std::string reason;
   std::optional<ports::MemoryStall> stall;
   std::size_t stalled_at = 0;  // The size of the body.
-  while ((status = read_failure(reason)) == 0 && !parser_->done()) {
+  for (;;) {
+    if (over_budget()) co_await await_memory();
+    status = read_failure(reason);
+    if (status != 0 || parser_->done()) break;
     if (parser_->head_done() && !continued_) {
       const bool goes_on = co_await welcome_body();
       if (!goes_on) co_return false;
@@ -194,6 +197,18 @@ ports::Task<bool> Connection::next_request() {
   judge_head();
   if (!parser_->keep_alive()) close_ = true;
   co_return true;
+}
+
+/// Reads nothing for a while, so that other requests can end or be ended.
+ports::Task<void> Connection::await_memory() {
+  const ports::MemoryStall stall(request_memory_.account());
+  asio::steady_timer timer(thread_.io);
+  const auto give_up = Deadlines::Clock::now() + ports::RequestMemory::kPatience;
+  while (!broken_ && !request_memory_.account().is_ended() && Deadlines::Clock::now() < give_up) {
+    timer.expires_after(ports::RequestMemory::kPollInterval);
+    co_await timer.async_wait(kAwait);
+    if (!over_budget()) break;
+  }
 }
 
 void Connection::judge_head() {
@@ -313,8 +328,11 @@ void Connection::parse(std::string_view bytes) {
 /// has ended the request.
 bool Connection::over_budget() {
   const std::string& body = request_.body;
-  // A buffer is larger than what is in it: up to twice.
-  const std::size_t held = body.capacity() > kKeep ? body.capacity() : body.size();
+  // A buffer is up to twice as large as its content. No page beyond the body's length is used.
+  std::size_t held = body.capacity() > kKeep ? body.capacity() : body.size();
+  if (held > kKeep && parser_->head_done() && !parser_->is_chunked()) {
+    held = std::min<std::uint64_t>(held, body.size() + parser_->body_left());
+  }
   charge(held + pending_.size());
   return !request_memory_.resize(charged_) || request_memory_.account().is_ended();
 }

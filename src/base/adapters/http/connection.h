@@ -82,6 +82,7 @@ class Connection final : public ports::HttpExchange,
   void open_account();
   void give_up_memory();
   bool over_budget();
+  ports::Task<void> await_memory();
   void charge(std::uint64_t bytes);
   void stop_leaving();
   unsigned read_failure(std::string& reason);

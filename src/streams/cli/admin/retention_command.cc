@@ -5,6 +5,7 @@
 
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
+#include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "base/core/encoding/duration.h"
 #include "streams/cli/retention_flags.h"
@@ -103,6 +104,7 @@ AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson reques
   const bool needs_consent = !is_confirmed && json_field::number(preview, "changed_streams") > 0;
   if (is_dry_run || !call.json || needs_consent) {
     const int shown = call.show(preview, retention_change_text);
+    if (is_dry_run && !call.json) tell("dry run: nothing was changed\n");
     if (is_dry_run || shown != kDone) co_return shown;
   }
   if (needs_consent) {
@@ -138,7 +140,8 @@ core::Result<ApiJson> retention_request(const Flags& flags, const std::string& a
   }
   TRY(const bool is_dry_run, flags.on("dry-run"));
   if (is_dry_run && !previews && (action != "show" || flags.is_typed("dry-run"))) {
-    return flags.refuse("dry-run", "does not apply to " + action);
+    return flags.refuse("dry-run",
+                        "does not apply to " + action + (is_edit ? " without --stream" : ""));
   }
   ApiJson request = ApiJson::object();
   TRY(const bool is_for_topics, flags.on("topics"));

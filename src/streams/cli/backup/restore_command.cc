@@ -132,7 +132,7 @@ int print_restore_result(const RepositoryCall& call, const RestoreOptions& optio
   if (expiring > 0) {
     text += fmt::format(
         "warning: {} streams or partitions have records that are past their retention or expiry, "
-        "which the nodes delete when they start. To keep them, start each node with "
+        "which the nodes delete within an hour of their start. To keep them, start each node with "
         "--pause-retention\n",
         expiring);
   }

@@ -78,7 +78,8 @@ AdminTask rebalance(AdminCall& call) {
   CO_TRY(const bool is_dry_run, flags.on("dry-run"));
   CO_TRY(const core::Time timeout, flags.seconds("timeout", core::Time(0)));
   if (flags.is_set("auto")) {
-    if (is_dry_run) co_return flags.refuse("auto", "cannot be combined with --dry-run");
+    if (is_dry_run)
+      co_return flags.refuse("auto", "cannot be combined with --dry-run or its variable");
     const auto is_on = parse_switch(flags.text("auto"));
     if (!is_on) co_return flags.refuse("auto", "must be on or off");
     const std::string text = fmt::format("Automatic balancing is {}.", *is_on ? "on" : "off");

@@ -49,7 +49,8 @@ std::vector<FlagSpec> storage_flags() {
        "postgres://...; change it only after a clean shutdown (default: the --storage bucket, or "
        "wal in --data-dir)"},
       {"pause-retention", "", "",
-       "Delete nothing by age or size on this node, for example to inspect a restored backup"},
+       "Delete nothing by retention, TTL or expiry time on this node, for example to inspect a "
+       "restored backup"},
       {"erase-within", "DURATION", "24h",
        "Time within which deleted, trimmed and expired records leave the data objects and WALs; at "
        "least 1s, and the same on all nodes"},

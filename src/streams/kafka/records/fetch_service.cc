@@ -23,8 +23,7 @@ constexpr core::Time kSlowReadWait = std::chrono::milliseconds(100);
 // A trim or a new leader epoch does not change a stream's tail, so a session looks for them.
 constexpr core::Time kFullPassInterval = std::chrono::seconds(1);
 
-// A fetch that waits for memory, or that holds some while it waits, looks at the budget this often.
-constexpr core::Time kFetchRoomInterval = std::chrono::milliseconds(50);
+// A fetch that holds memory while it waits checks this often whether the budget has ended it.
 constexpr core::Time kFetchEndInterval = std::chrono::milliseconds(250);
 
 // The cost of starting a read, in steps of a slice.
@@ -150,7 +149,8 @@ ports::Task<void> FetchService::await_room(ports::MemoryHold& memory, std::size_
   ports::Timers& timers = engine_.timers();
   const ports::MemoryStall stall(memory.account());
   while (!waits_.is_ending() && !memory.account().is_ended() && timers.now() < deadline) {
-    co_await timers.sleep_until(std::min(deadline, timers.now() + kFetchRoomInterval));
+    co_await timers.sleep_until(
+        std::min(deadline, timers.now() + ports::RequestMemory::kPollInterval));
     if (memory.resize(bytes)) break;
   }
 }

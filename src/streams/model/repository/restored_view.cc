@@ -9,12 +9,15 @@
 namespace stream {
 namespace {
 
-/// Node rows stay, because the names of data objects contain their epochs.
+/// Node rows stay, because the names of data objects contain their epochs. Their last reports of
+/// the time show a restored node that its own clock may be wrong.
 void retire_source_nodes(View& view) {
   view.nodes.lives.clear();
   view.balance.nodes.clear();
   for (auto& [id, row] : view.nodes.rows) {
+    const core::WallMs reported_ms = row.told_ms;
     row = cluster::NodeRow{.epoch = row.epoch, .fenced = true, .address = ""};
+    row.told_ms = reported_ms;
     view.balance.nodes[id].mode = NodeMode::removed;
   }
 }

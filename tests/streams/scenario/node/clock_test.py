@@ -124,3 +124,16 @@ def test_a_restore_warns_of_expired_records_and_a_flag_keeps_them(new_node, tmp_
     assert "retention is paused" in admin("cluster", "--admin-endpoint", node.admin_url)["warnings"][0]
     node.restart(pause_retention=None)
     wait_for("the old record to go", lambda: text_of(node, "old") == "")
+
+
+@pytest.mark.parametrize("node_id", [1, 2])
+def test_the_first_start_after_a_restore_distrusts_a_date_long_after_the_backup(new_node, tmp_path, clock, node_id):
+    source = new_node("source", env=clock.env, **PROMPT)
+    store_on_friday(source, clock)
+    back_up(source.start(), tmp_path / "repository")
+    run("admin", "restore", "--from", tmp_path / "repository", "--data-dir", tmp_path / "restored", "--node-id", node_id)
+    clock.shift(400 * DAY_SEC)
+    node = new_node("copy", data_dir=tmp_path / "restored", node_id=node_id, env=clock.env, **PROMPT).start()
+    run("admin", "erase", "--admin-endpoint", node.admin_url)  # It applies the retention that is due.
+    assert text_of(node, "old") == "friday"
+    assert "believe-clock" in admin("cluster", "--admin-endpoint", node.admin_url)["warnings"][0]

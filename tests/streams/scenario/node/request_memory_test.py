@@ -1,6 +1,7 @@
 """A thousand stalled or waiting requests of one client leave a node within its memory limit, and others can work.
 
 docs/how-to/streams-storage.md has the formula."""
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -134,3 +135,19 @@ def test_a_fetch_of_millions_of_partitions_is_refused_at_once(filled):
             assert connection.socket.recv(1) == b""
         assert reason in filled.output()
     assert peak_bytes(filled) < LIMIT
+
+
+def test_large_appends_take_turns_and_wait_for_the_memory_of_stalled_readers(new_node):
+    node = new_node(request_memory_bytes="80MiB").start()
+    assert requests.put(node.stream("big"), timeout=60).status_code == 201
+
+    def append(_):
+        response = requests.post(node.stream("big"), bytes(9 * MIB), headers={"Content-Type": "application/octet-stream"}, timeout=60)
+        return response.status_code, response.text
+
+    with concurrent.futures.ThreadPoolExecutor(7) as pool:
+        assert set(pool.map(append, range(21))) == {(204, "")}
+    with contextlib.ExitStack() as stack:
+        for _ in range(150):
+            stall(stack, node.port, KINDS["catch-up"]())
+        assert set(map(append, range(3))) == {(204, "")}
