@@ -80,7 +80,7 @@ ClaimValues values_of(const nlohmann::json& payload, const std::string& name) {
   const nlohmann::json* claim = find_claim(payload, name);
   ClaimValues values;
   if (claim == nullptr || claim->is_object()) return values;
-  if (claim->is_string() && (name == "scope" || name == "scp")) {
+  if (claim->is_string() && is_scope_claim(name)) {
     const std::string& words = claim->get_ref<const std::string&>();
     for (std::size_t from = 0; from < words.size();) {
       const std::size_t end = std::min(words.find(' ', from), words.size());

@@ -3,6 +3,7 @@
 #include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/core/result.h"
@@ -19,6 +20,11 @@ struct GrantRule {
 
 /// Bounds the time to authorize a request.
 inline constexpr std::size_t kMaxDerivedGrants = 1'000;
+
+/// Whether the claim holds OAuth scopes, which are words with spaces between them.
+inline bool is_scope_claim(std::string_view name) {
+  return name == "scope" || name == "scp";
+}
 
 /// Checks a grant of a rule. invalid: some value of a claim could take it outside `prefixes`, or to
 /// the names of another value.

@@ -45,7 +45,7 @@ core::Result<void> read_conditions(const nlohmann::json& value, GrantRule& rule)
   for (const auto& [claim, wanted] : value.items()) {
     const bool is_literal = wanted.is_boolean() || wanted.is_number_integer();
     TRY_VOID(read_setting(is_literal ? nlohmann::json(wanted.dump()) : wanted, rule.when[claim]));
-    if ((claim == "scope" || claim == "scp") && rule.when[claim].find(' ') != std::string::npos) {
+    if (is_scope_claim(claim) && rule.when[claim].find(' ') != std::string::npos) {
       return core::fail(core::Errc::invalid,
                         fmt::format("'when' takes one scope, not '{}'", rule.when[claim]));
     }
@@ -54,22 +54,20 @@ core::Result<void> read_conditions(const nlohmann::json& value, GrantRule& rule)
 }
 
 core::Result<void> read_setting(const nlohmann::json& value, std::vector<GrantRule>& into) {
-  const auto malformed = [] {
-    return core::fail(
-        core::Errc::invalid,
-        fmt::format(R"(must be an array of 1 to {} objects like {{"when":{{"scope":)"
-                    R"("chat"}},"grants":["read:users/{{sub}}/"]}}, where "when" is optional)",
-                    kMaxIssuerList));
-  };
-  if (!value.is_array() || value.empty() || value.size() > kMaxIssuerList) return malformed();
+  const std::string form =
+      fmt::format(R"(must be an array of 1 to {} objects like {{"when":{{"scope":)"
+                  R"("chat"}},"grants":["read:users/{{sub}}/"]}}, where "when" is optional)",
+                  kMaxIssuerList);
+  if (!value.is_array() || value.empty() || value.size() > kMaxIssuerList) {
+    return core::fail(core::Errc::invalid, form);
+  }
   for (const nlohmann::json& entry : value) {
     GrantRule& rule = into.emplace_back();
     const bool is_valid = entry.contains("grants") && entry.size() == 1 + entry.count("when") &&
                           read_setting(entry["grants"], rule.grants) && !rule.grants.empty();
     if (!is_valid) {
       return core::fail(core::Errc::invalid,
-                        fmt::format("{}; rule {} is {:.200}", malformed().value().context,
-                                    into.size(), entry.dump()));
+                        fmt::format("{}; rule {} is {:.200}", form, into.size(), entry.dump()));
     }
     if (entry.contains("when")) TRY_VOID(read_conditions(entry["when"], rule));
   }

@@ -145,7 +145,7 @@ ports::Task<bool> send_news(ServeThread& thread, ports::HttpExchange& exchange, 
     session.position = position;
     session.sum = sum;
     session.ended = false;
-    const core::Time give_up = thread.clock.now() + ServeThread::kRoomPatience;
+    const core::Time give_up = thread.clock.now() + ports::RequestMemory::kPatience;
     co_return co_await thread.wait_for_room(exchange, memory, bytes, give_up);
   }
   thread.metrics.events_sent.add(events);

@@ -55,7 +55,6 @@ struct ServeOptions {
 /// What the handlers of one network thread share. Used on that thread only.
 class ServeThread {
  public:
-  static constexpr core::Time kRoomPatience = ports::RequestMemory::kPatience;
   static constexpr const char* kOverloaded =
       "this node is overloaded: too many responses are waiting for slow clients to read them";
 
@@ -99,10 +98,9 @@ class ServeThread {
   /// Reads records for a response, and counts them in `memory`. The read is smaller than
   /// `request.max_bytes` while the budget is short, and has no records once the request's
   /// credential has expired. unavailable: the budget had no room within `patience`.
-  ports::Task<core::Result<stream::ReadReply>> read_for(ports::HttpExchange& exchange,
-                                                        stream::ReadRequest request,
-                                                        ports::MemoryHold& memory,
-                                                        core::Time patience = kRoomPatience);
+  ports::Task<core::Result<stream::ReadReply>> read_for(
+      ports::HttpExchange& exchange, stream::ReadRequest request, ports::MemoryHold& memory,
+      core::Time patience = ports::RequestMemory::kPatience);
 
   /// Waits until `memory` holds `bytes`. False: the peer is gone, or `give_up` has passed.
   ports::Task<bool> wait_for_room(ports::HttpExchange& exchange, ports::MemoryHold& memory,

@@ -82,7 +82,7 @@ std::size_t expected_batch_bytes(const core::HttpRequest& request) {
 ports::Task<bool> await_batch_room(ServeThread& thread, ports::HttpExchange& exchange,
                                    ports::MemoryHold& memory) {
   return thread.wait_for_room(exchange, memory, expected_batch_bytes(exchange.request()),
-                              thread.clock.now() + ServeThread::kRoomPatience);
+                              thread.clock.now() + ports::RequestMemory::kPatience);
 }
 
 core::HttpResponse answer_no_memory() {

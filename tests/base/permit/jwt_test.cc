@@ -30,8 +30,9 @@ TEST(JwtTest, TheClaimsBecomeATokenWhoseNameNoStoredTokenCanHave) {
 
 TEST(JwtTest, RequiredClaimsMustBePresentAndValid) {
   for (const std::string name : {"iss", "aud", "exp", "grants"}) {
-    EXPECT_THAT(refusal("{\"" + name + "\":null}"),
-                HasSubstr("the JWT's '" + name + "' is required"));
+    const char* remedy =
+        name == "grants" ? ", unless the issuer has grant_rules in --jwt-issuers" : "";
+    EXPECT_EQ(refusal("{\"" + name + "\":null}"), "the JWT's '" + name + "' is required" + remedy);
     for (const char* value : {"true", "[]", "[1]", R"({"a":"us"})", R"("a\nb")", "-1", "1e300"}) {
       EXPECT_THAT(refusal("{\"" + name + "\":" + value + "}"), HasSubstr("'" + name + "' must be"))
           << value;

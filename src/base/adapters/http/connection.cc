@@ -164,8 +164,9 @@ ports::Task<bool> Connection::next_request() {
   std::optional<ports::MemoryStall> stall;
   std::size_t stalled_at = 0;  // The size of the body.
   for (;;) {
-    if (over_budget()) co_await await_memory();
-    status = read_failure(reason);
+    bool has_memory = !over_budget();
+    if (!has_memory) has_memory = co_await await_memory();
+    status = read_failure(has_memory, reason);
     if (status != 0 || parser_->done()) break;
     if (parser_->head_done() && !continued_) {
       const bool goes_on = co_await welcome_body();
@@ -199,16 +200,18 @@ ports::Task<bool> Connection::next_request() {
   co_return true;
 }
 
-/// Reads nothing for a while, so that other requests can end or be ended.
-ports::Task<void> Connection::await_memory() {
+/// Reads nothing for a while, so that other requests can end or be ended. False: there is still
+/// no room.
+ports::Task<bool> Connection::await_memory() {
   const ports::MemoryStall stall(request_memory_.account());
   asio::steady_timer timer(thread_.io);
   const auto give_up = Deadlines::Clock::now() + ports::RequestMemory::kPatience;
   while (!broken_ && !request_memory_.account().is_ended() && Deadlines::Clock::now() < give_up) {
     timer.expires_after(ports::RequestMemory::kPollInterval);
     co_await timer.async_wait(kAwait);
-    if (!over_budget()) break;
+    if (!over_budget()) co_return true;
   }
+  co_return false;
 }
 
 void Connection::judge_head() {
@@ -244,7 +247,7 @@ bool Connection::is_body_worth_sparing() const {
 }
 
 /// Why the request cannot go on, as a status; 0 if it can.
-unsigned Connection::read_failure(std::string& reason) {
+unsigned Connection::read_failure(bool has_memory, std::string& reason) {
   if (parser_->failure() != 0) {
     reason = parser_->reason();
     return parser_->failure();
@@ -253,7 +256,7 @@ unsigned Connection::read_failure(std::string& reason) {
     reason = "timed out waiting for the rest of the request";
     return 408;
   }
-  if (over_budget()) {
+  if (!has_memory) {
     reason = "the server has no memory left for request bodies; retry later";
     return 503;
   }

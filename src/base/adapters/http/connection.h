@@ -82,10 +82,10 @@ class Connection final : public ports::HttpExchange,
   void open_account();
   void give_up_memory();
   bool over_budget();
-  ports::Task<void> await_memory();
+  ports::Task<bool> await_memory();
   void charge(std::uint64_t bytes);
   void stop_leaving();
-  unsigned read_failure(std::string& reason);
+  unsigned read_failure(bool has_memory, std::string& reason);
   void set_read_deadline();
 
   // Going out (connection_write.cc).

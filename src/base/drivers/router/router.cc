@@ -14,6 +14,12 @@ namespace {
 
 constexpr std::array<const char*, 3> kDryRunSpellings{"dry_run", "dry-run", "dryRun"};
 
+/// Avoids a second parse of a large body. A JSON key is either spelled out or has an escape.
+bool may_name_dry_run(std::string_view body) {
+  const auto has = [body](const char* text) { return body.find(text) != std::string_view::npos; };
+  return has("\\") || std::ranges::any_of(kDryRunSpellings, has);
+}
+
 core::Error bad_path_encoding(std::string_view path) {
   return {core::Errc::invalid, fmt::format("path '{}' has invalid percent-encoding", path)};
 }
@@ -109,9 +115,8 @@ bool has_ignored_dry_run(const RouteCall& call) {
   // The body of a stream or of an upload is the user's data.
   const http::RouteSpec& route = *call.match.route;
   const bool is_data = !call.table.api.has_json_errors && route.max_body_bytes != http::kNoBody;
-  if (request.body.empty()) return false;
-  if (is_data || route.details.request.starts_with('@') || call.table.has_preview(route))
-    return false;
+  if (is_data || route.details.request.starts_with('@')) return false;
+  if (call.table.has_preview(route) || !may_name_dry_run(request.body)) return false;
   const auto body = core::read_json_body(request.body);
   return body && std::ranges::any_of(kDryRunSpellings, [&body](const char* name) {
            return body->contains(name) && (*body)[name] != false;

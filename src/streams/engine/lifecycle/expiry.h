@@ -14,7 +14,7 @@
 namespace drivers {
 
 /// When streams with a TTL were last used, and which are due to expire.
-/// What is asked for often costs as much as there is to do, not as many as there are.
+/// The frequent calls take time in proportion to the due streams, not to all streams.
 ///
 /// Uses are kept in memory. The log hears of one (stream::TouchStreams) only once it is a 20th of
 /// the TTL younger than what the log knows, and of one that is a whole slack younger before it is

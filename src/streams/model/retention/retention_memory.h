@@ -7,8 +7,8 @@
 
 namespace stream {
 
-/// What an owner remembers about streams whose stored dates are missing or wrong. The command log
-/// cannot correct a date, so a restart loses this knowledge.
+/// Tracks the age of records whose stored dates are missing or wrong. It is kept only in the
+/// owner's memory, because the command log cannot correct a date, so a restart loses it.
 class RetentionMemory {
  public:
   /// Returns the end of the records that have existed for `keep_ms` by the monotonic clock. Returns

@@ -12,17 +12,22 @@ HERE = pathlib.Path(__file__).resolve().parent
 WORDS = {"sync", "hang", "write", "full", "read-only"}
 
 
+def build_shim(name, work_dir):
+    """Compiles NAME.c into a library for LD_PRELOAD."""
+    if SANITIZED:
+        pytest.skip("a sanitizer's library must come before that of the faults")
+    library = pathlib.Path(work_dir) / f"{name}.so"
+    subprocess.run(["g++", "-x", "c", "-O1", "-shared", "-fPIC", "-o", library, HERE / f"{name}.c", "-ldl"], check=True)
+    return library
+
+
 class FaultyDisk:
     """Everything below `below` fails as told, for a process started with `env`."""
 
     def __init__(self, below, work_dir):
-        if SANITIZED:
-            pytest.skip("a sanitizer's library must come before that of the faults")
+        library = build_shim("fault_shim", work_dir)
         self.control = pathlib.Path(work_dir) / "fault-control"
         self.control.write_text("")
-        library = pathlib.Path(work_dir) / "fault_shim.so"
-        subprocess.run(["g++", "-x", "c", "-O1", "-shared", "-fPIC", "-o", library,
-                        HERE / "fault_shim.c", "-ldl"], check=True)
         self.env = {"LD_PRELOAD": str(library), "FAULT_SHIM_CONTROL": str(self.control),
                     "FAULT_SHIM_BELOW": str(below)}
 
