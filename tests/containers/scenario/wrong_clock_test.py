@@ -39,3 +39,18 @@ def test_certificates_and_cas_from_wrong_clocks_lock_no_node_out(docker_network,
         assert not ca & identity_files(nodes, "authority.crt")
         clock.shift(0)
         restart(nodes)
+
+
+def test_the_status_warns_while_one_node_has_a_wrong_clock(docker_network, tmp_path):
+    clock = WallClock(tmp_path)
+    cluster = ContainerCluster(docker_network, tmp_path / "shared", learners="c")
+    cluster.nodes["c"].env = os.environ | clock.env
+    clock.shift(600)
+    restart([cluster.nodes["c"]])
+
+    def is_warned():
+        return "the clock of node c do not agree" in cluster.first.run("cluster", "status", "--api", cluster.first.url)
+
+    wait_for("the warning", is_warned, RECOVERY_SEC)
+    clock.shift(0)
+    wait_for("the warning to end", lambda: not is_warned(), RECOVERY_SEC)

@@ -6,7 +6,7 @@ import pytest
 import requests
 from faults.wall_clock import DAY_SEC, WallClock
 
-from cluster import TYPE, append, text_of
+from cluster import TYPE, append, cluster, text_of  # noqa: F401
 from conftest import BINARY, wait_for
 from credentials_test import App
 from online_backup_test import CLI_ENV, admin, back_up, run
@@ -82,6 +82,20 @@ def test_data_that_release_0_4_dated_with_a_lagging_clock_is_kept(new_node, cloc
         store_on_monday(node)
         assert node.terminate() == 0
     assert_only_friday_goes(node.start())
+
+
+def test_a_node_with_a_wrong_date_trims_nothing_that_it_receives(cluster, clock):
+    first = cluster.add(1, **PROMPT)
+    create(first, "log", Stream_Retention_Seconds=DAY_SEC)
+    assert append(first, "log", "kept") == 204
+    await_sweeps(first)
+    clock.shift(30 * DAY_SEC)
+    second = cluster.add(2, env=clock.env, **PROMPT)
+    admin("transfer", "log", "--to-node", 2, "--wait", "--admin-endpoint", first.admin_url)
+    run("admin", "erase", "--admin-endpoint", second.admin_url)  # It applies the retention that is due.
+    assert text_of(second, "log") == "kept"
+    for node in (first, second):
+        wait_for("a warning", lambda url=node.admin_url: "do not agree" in str(admin("cluster", "--admin-endpoint", url)["warnings"]))
 
 
 def test_a_downtime_prolongs_no_credential(new_node, tmp_path, clock):
