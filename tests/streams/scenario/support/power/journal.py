@@ -2,14 +2,10 @@
 import enum
 import pathlib
 import struct
-import subprocess
 import typing
 
-import pytest
+from faults import build_shim
 
-from conftest import ROOT, SANITIZED
-
-FAULTS = ROOT / "tests/base/scenario/faults"
 HEAD = struct.Struct("<8Q")
 
 
@@ -43,14 +39,10 @@ class Journal:
     """Everything that nodes started with `env` do below `below`, which is there already and empty."""
 
     def __init__(self, below, work_dir):
-        if SANITIZED:
-            pytest.skip("a sanitizer's library must come before that of the journal")
+        library = build_shim("disk_journal", work_dir)
         self.below = pathlib.Path(below).resolve()
         self.path = pathlib.Path(work_dir).resolve() / "disk-journal"
         self._kill = self.path.with_name(self.path.name + ".kill")
-        library = pathlib.Path(work_dir) / "disk_journal.so"
-        subprocess.run(["g++", "-x", "c", "-O1", "-shared", "-fPIC", "-o", library,
-                        FAULTS / "disk_journal.c", "-ldl"], check=True)
         self.env = {"LD_PRELOAD": str(library), "DISK_JOURNAL": str(self.path),
                     "DISK_JOURNAL_BELOW": str(self.below)}
 
