@@ -55,7 +55,7 @@ clouduler_component(streams_cli PCH async COLD DEPS streams_server streams_verif
   DIRS src/streams/cli EXCLUDE ^src/streams/cli/server/)
 clouduler_component(containers_cli PCH async COLD DEPS base_cli containers_drivers containers_adapters
   DIRS src/containers/cli EXCLUDE src/containers/cli/storage/streams_file.cc)
-set(parser_files "^src/main/(command_line|dry_run_guard|help).cc")
+set(parser_files "^src/main/(command_line|dry_run_guard|help|suggestions).cc")
 clouduler_component(main_parser PCH pure COLD DEPS base_cli DIRS src/main ONLY ${parser_files})
 clouduler_component(main_cli PCH async COLD DEPS main_parser streams_cli containers_cli
   DIRS src/main EXCLUDE "${parser_files}|^src/main/(serve_only/)?main.cc")

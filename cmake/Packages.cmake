@@ -59,7 +59,7 @@ target_link_libraries(packages INTERFACE
   ${RAFT_LIBRARIES} PkgConfig::cbor PkgConfig::isal PkgConfig::zstd PkgConfig::lz4 PkgConfig::snappy PkgConfig::re2
   PkgConfig::sodium PkgConfig::git2 PkgConfig::uv PkgConfig::archive ${cjose_LINK_LIBRARIES})
 
-# What executables allocate with, docs/internals/decisions/0011. Sanitizers bring an allocator of their own.
+# What executables allocate with, docs/internals/engine.md. Sanitizers bring an allocator of their own.
 add_library(allocator INTERFACE)
 if(NOT CLOUDULER_SANITIZE)
   target_link_libraries(allocator INTERFACE

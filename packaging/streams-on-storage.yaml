@@ -37,6 +37,11 @@ x-stores: &stores
   AWS_ACCESS_KEY_ID: ${STREAMS_S3_ACCESS_KEY}
   AWS_EC2_METADATA_DISABLED: "true"
 
+x-client: &client
+  CLOUDULER_ADMIN_ENDPOINT: ${STREAMS_ADMIN_ENDPOINTS}
+  CLOUDULER_TOKEN_FILE: /run/secrets/admin-token
+  CLOUDULER_TLS_CA: /run/secrets/tls-ca
+
 services:
   stream:
     <<: *program
@@ -98,11 +103,64 @@ services:
     command: [fsck]
     # Only its owner and root can read a backup repository.
     user: "0:0"
-    secrets: [postgres-password, s3-secret-key]
-    environment: *stores
+    secrets: [postgres-password, s3-secret-key, backup-credentials]
+    environment:
+      <<: *stores
+      # For a backup repository whose URL has profile=default.
+      AWS_SHARED_CREDENTIALS_FILE: /run/secrets/backup-credentials
     volumes: ["${STREAMS_BACKUP:-drive:${STREAMS_DRIVE}/${COMPOSE_PROJECT_NAME}/restore/backup}:/backup:ro"]
     restart: "no"
     deploy: {replicas: 0}
+
+  # With this label, the problems that a health check prints appear in `clouduler status` of the container cluster.
+  # These health checks always pass, so that a problem neither fails a deploy nor replaces a container.
+  monitor:
+    image: ${STREAMS_IMAGE}
+    read_only: true
+    user: "65534:65534"
+    labels: {clouduler.problems: stream}
+    # The image has no `sleep`.
+    entrypoint: [/bin/sh, -c, "trap 'exit 0' TERM; read -r _"]
+    stdin_open: true
+    secrets: [admin-token, {source: tls-ca, mode: 0444}]
+    environment: *client
+    restart: always
+    deploy: {replicas: "${STREAMS_MONITOR_REPLICAS}"}
+    healthcheck:
+      test: [CMD-SHELL, "clouduler admin report-problems 2>/dev/null || true"]
+      interval: 10s
+      timeout: 30s
+
+  # `storage deploy-streams --backup-to` starts this service.
+  backup:
+    image: ${STREAMS_IMAGE}
+    read_only: true
+    user: "0:0"
+    labels: {clouduler.problems: stream}
+    entrypoint: [clouduler]
+    command:
+      - admin
+      - backup
+      - --to=${STREAMS_BACKUP_URL:-/backup}
+      - --every=${STREAMS_BACKUP_EVERY:-1h}
+      - --prune-older-than=${STREAMS_BACKUP_RETENTION:-7d}
+      - --problems-file=/tmp/problems.json
+    secrets: [admin-token, backup-credentials, {source: tls-ca, mode: 0444}]
+    environment:
+      <<: *client
+      AWS_SHARED_CREDENTIALS_FILE: /run/secrets/backup-credentials
+      AWS_EC2_METADATA_DISABLED: "true"
+    # A backup to a bucket needs no directory, and /dev/null ties the service to no node.
+    volumes: ["${STREAMS_BACKUP_DIRECTORY:-/dev/null}:/backup"]
+    tmpfs: [/tmp]
+    depends_on:
+      stream: {condition: service_healthy}
+    restart: always
+    deploy: {replicas: "${STREAMS_BACKUP_REPLICAS}"}
+    healthcheck:
+      test: [CMD-SHELL, 'read -r line </tmp/problems.json; printf %s "$$line"']
+      interval: 10s
+      timeout: 30s
 
   postgres:
     image: ${STREAMS_POSTGRES_IMAGE}
@@ -127,6 +185,7 @@ services:
 secrets:
   postgres-password: {file: ./postgres-password}
   s3-secret-key: {file: ./s3-secret-key}
+  backup-credentials: {file: ./backup-credentials}
   admin-token: {file: ./admin.token}
   tls-cert: {file: ./cert.pem}
   tls-key: {file: ./key.pem}

@@ -1,7 +1,23 @@
 # A stream cluster as a stack for `clouduler stack deploy`: three stream nodes, PostgreSQL and an S3 server.
-# It needs three machines on the cluster network, and a replicated drive that is mounted with the option `sync`.
-# docs/how-to/streams-earlier-stack.md describes the variables and the secret files.
-# For a new cluster, use `clouduler storage deploy-streams` instead: versitygw does not sync its writes.
+# For a new cluster, use `clouduler storage deploy-streams` instead. docs/how-to/upgrade.md has the commands that create
+# this stack's secret files, and the steps to move its streams.
+#
+# The stack needs three machines on the cluster network, and a replicated drive with extended attributes (NFS 4.2).
+# Mount the drive with the option `sync`, because versitygw does not sync its writes, and configure storage fencing.
+#
+# Variables, in .env:
+#   STREAMS_HOST              the address at which clients reach the cluster, such as the floating IP; required
+#   STREAMS_DRIVE             the replicated drive
+#   STREAMS_IMAGE             the image of the stream node, in a registry or on every machine
+#   POSTGRES_IMAGE, S3_IMAGE  the images of the stores
+# The certificate must name STREAMS_HOST, with `DNS:` if that is a host name, and the three stream services.
+#
+# Every machine publishes HTTPS on 4437 to 4439 and Kafka on 9092 to 9094. Give clients all three ports, because a port
+# fails while its stream node is down, and a request timeout. The admin port 9090 is open only where a stream node runs,
+# which keeps the nodes on different machines. With more than three machines, add their addresses to the certificate.
+#
+# The other stream nodes take over from a failed one after 10 seconds. While PostgreSQL fails over, streams cannot be
+# created, deleted or taken over. While S3 fails over, appends wait or return 503.
 
 x-stream: &stream
   image: ${STREAMS_IMAGE:-clouduler}

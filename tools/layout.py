@@ -45,7 +45,7 @@ RESTRICTED = {
     "src/base/cluster": ["src/base/core", "src/base/log"],
     "src/streams/model": ["src/base/core", "src/base/log", "src/base/cluster"],
     "src/streams/protocol/kafka": ["src/base/core"],
-    "src/containers/model": ["src/base/core", "src/base/log", "src/base/cluster"],
+    "src/containers/model": ["src/base/core", "src/base/http", "src/base/log", "src/base/cluster"],
     "src/containers/guard": ["src/base/core"],
     "src/base/adapters": ["src/base/core", "src/base/http", "src/base/log", "src/base/ports"],
     "src/streams/adapters": ["src/base", "src/streams/ports", "src/streams/protocol/kafka"],

@@ -18,9 +18,11 @@
 #include "containers/service/api/api_routes.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
+#include "containers/service/modules/health/health_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/network/network_module.h"
+#include "containers/service/modules/notifications/notifications_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/volumes/volumes_module.h"
@@ -29,6 +31,7 @@
 #include "sim/containers/modules/container_stats.h"
 #include "sim/containers/modules/exec_runner.h"
 #include "sim/containers/modules/images.h"
+#include "sim/containers/modules/webhook_receivers.h"
 #include "sim/containers/network/sim_network_probe.h"
 
 namespace {
@@ -91,6 +94,11 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
                                  std::make_unique<sim::SimNetworkProbe>(world, host.network()));
   options.modules = {&exec, &logs, &stats, &images, &volumes, &drives, &runs};
   options.modules.network = &network;
+  drivers::HealthModule health(context, context.logic, [] { return cluster::Problems(); });
+  sim::SimWebhookReceivers receivers(world);
+  drivers::NotificationsModule notifications(context, receivers, health.problems());
+  options.modules.health = &health;
+  options.modules.notifications = &notifications;
   for (drivers::Module* module : options.modules.all()) world.spawn(kNode, module->run());
   options.modules.volume_jobs = host.volume_jobs();  // The host runs it.
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "containers/service/modules/health/health_module.h"
+#include "containers/service/modules/notifications/notifications_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "sim/containers/modules/status_reader.h"
 
@@ -95,6 +97,15 @@ void ContainerHost::start_daemon() {
   daemon_->on_fatal = [this](const core::Error& error) { fail(error); };
   volume_jobs_ =
       std::make_unique<drivers::VolumeJobsModule>(daemon_->module_context(), volumes_, copies_);
+  if (watches_health || webhooks != nullptr) {
+    health_ = std::make_unique<drivers::HealthModule>(daemon_->module_context(),
+                                                      daemon_->node_ports().executor,
+                                                      [] { return cluster::Problems(); });
+  }
+  if (webhooks != nullptr) {
+    notifications_ = std::make_unique<drivers::NotificationsModule>(daemon_->module_context(),
+                                                                    *webhooks, health_->problems());
+  }
   if (shared_.marks != nullptr) shared_.world.spawn(id(), files_.run());
   shared_.world.spawn(id(), run_start());
   if (reads_status) shared_.world.spawn(id(), read_status_of_each_view(*daemon_, timers_));
@@ -104,6 +115,8 @@ ports::Task<void> ContainerHost::run_start() {
   const auto started = co_await daemon_->start();
   if (!started) co_return fail(started.error());
   daemon_->spawn(volume_jobs_->run());
+  if (health_) daemon_->spawn(health_->run());
+  if (notifications_) daemon_->spawn(notifications_->run());
 }
 
 void ContainerHost::fail(const core::Error& why) {
@@ -123,6 +136,8 @@ void ContainerHost::restart_soon(const std::string& why) {
 void ContainerHost::kill_daemon() {
   if (!daemon_) return;
   shared_.world.kill(id());
+  notifications_.reset();
+  health_.reset();
   volume_jobs_.reset();
   daemon_.reset();
   guard_link_.reset();

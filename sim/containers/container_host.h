@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "containers/ports/webhook_client.h"
 #include "containers/service/node.h"
 #include "sim/base/timers.h"
 #include "sim/base/world.h"
@@ -28,8 +29,10 @@
 #include "sim/containers/volumes/sim_volumes.h"
 
 namespace drivers {
+class HealthModule;
+class NotificationsModule;
 class VolumeJobsModule;
-}
+}  // namespace drivers
 
 namespace sim {
 
@@ -99,6 +102,8 @@ class ContainerHost {
   SimVolumeCopies& copies() { return copies_; }
   /// Null while the daemon is down.
   drivers::VolumeJobsModule* volume_jobs() { return volume_jobs_.get(); }
+  /// Null without a daemon or without `watches_health`.
+  drivers::HealthModule* health() { return health_.get(); }
   SimMemoryFiles& memory() { return memory_; }
   SimUploadStore& uploads() { return uploads_; }
   SimTimers& timers() { return timers_; }
@@ -115,7 +120,10 @@ class ContainerHost {
   };
   std::vector<Pause> pauses() const;
 
-  bool reads_status = false;  // Each daemon runs read_status_of_each_view().
+  bool reads_status = false;    // Each daemon runs read_status_of_each_view().
+  bool watches_health = false;  // Each daemon has a HealthModule.
+  /// If set, each daemon has a HealthModule and sends notifications.
+  ports::WebhookClient* webhooks = nullptr;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
   /// The node cannot go on, or its log: the daemon ends, and is started again as its unit would.
   std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
@@ -156,6 +164,8 @@ class ContainerHost {
   std::unique_ptr<SimGuard> guard_link_;
   std::unique_ptr<drivers::ContainerNode> daemon_;
   std::unique_ptr<drivers::VolumeJobsModule> volume_jobs_;
+  std::unique_ptr<drivers::HealthModule> health_;
+  std::unique_ptr<drivers::NotificationsModule> notifications_;
 };
 
 }  // namespace sim

@@ -110,6 +110,8 @@ void ContainerRun::make_host(std::size_t index) {
     broken_ = fmt::format("node {} cannot go on: {}", core::raw(id), error.context);
   };
   host->reads_status = index == 0;
+  host->watches_health = options_.checks_problems;
+  if (options_.checks_problems) host->webhooks = &receivers_;
   tune_log(*host);
   hosts_.push_back(std::move(host));
 }
@@ -194,6 +196,7 @@ std::string ContainerRun::run() {
     judge();
   }
   if (broken_.empty()) broken_ = settle();
+  if (broken_.empty() && options_.checks_problems) broken_ = check_problems();
   count_events();
   network_judge_->look();
   judge();

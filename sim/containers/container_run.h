@@ -15,6 +15,7 @@
 #include "containers/model/state/settings.h"
 #include "sim/containers/container_host.h"
 #include "sim/containers/container_judge.h"
+#include "sim/containers/modules/webhook_receivers.h"
 #include "sim/containers/network/network_judge.h"
 
 namespace sim {
@@ -45,6 +46,7 @@ struct ContainerRunOptions {
   bool has_drive_faults = false;
   bool has_storage_fence = false;
   bool has_managed_drive = false;  // The storage fences single clients, which the daemons mount.
+  bool checks_problems = false;    // The nodes keep lists of problems, and a last fault tests them.
   bool prints = false;             // Every line, to stderr.
 
   static ContainerRunOptions draw(std::uint64_t seed);
@@ -133,6 +135,14 @@ class ContainerRun {
   void repair_app(const container::State& view);
   void count_rollouts(const container::State& view);
 
+  // Whether faults become problems and problems end, health/lasting_faults.cc.
+  std::string check_problems();
+  std::string inject_lasting_fault(ContainerHost& host, ContainerHost& other);
+  bool is_fault_reported(ContainerHost& faulty, const cluster::Problems& before);
+  std::string await_no_problems();
+  std::string find_lasting_problem();
+  std::string check_notifications();
+
   // What must hold in the end.
   std::string settle();
   /// Why the cluster is not at rest; empty: it is.
@@ -159,6 +169,7 @@ class ContainerRun {
   DriveContents contents_;
   SimStorageFence storage_{world_};
   const core::ClusterIdentity identity_{1, 2};
+  SimWebhookReceivers receivers_{world_};
   ContainerHosts hosts_;
   std::optional<NetworkJudge> network_judge_;
   std::map<core::NodeId, std::map<std::string, ports::HostDrive>> drives_;  // All that each has.

@@ -12,6 +12,7 @@
 #include "streams/model/object/data_object.h"
 #include "streams/model/record/record_reader.h"
 #include "streams/model/state/check_view.h"
+#include "streams/node/admin/problem_watch.h"
 
 namespace sim {
 
@@ -30,6 +31,16 @@ constexpr core::Time kLive = seconds(3);
 constexpr core::Time kAtRest = seconds(900);
 constexpr std::size_t kReadTries = 50;
 constexpr core::Time kReadAgain = milliseconds(10);
+
+/// Appends the problems that the node knows of, without the notices.
+StreamNode::Answer<bool> list_problems(drivers::Node& node, std::shared_ptr<std::string> ids) {
+  drivers::ProblemWatch watch(node);
+  co_await watch.retry_stores();
+  for (const cluster::Problem& problem : watch.problems()) {
+    if (problem.severity != cluster::Severity::notice) *ids += problem.id() + " ";
+  }
+  co_return true;
+}
 
 }  // namespace
 
@@ -176,6 +187,7 @@ void ClusterRun::settle() {
   if (!check_liveness(kLive, "appending to every stream once all is well")) return;
   if (!wait_for_rest()) return;
   check_views();
+  check_problems("");
   read_everything();
   check_followers();
   check_everything(history_, *judge_.view());
@@ -200,6 +212,7 @@ void ClusterRun::settle_without(ClusterNode& lost) {
   };
   if (!wait(taken_over, options_.takeover_bound(), "the takeover of a node that died")) return;
   if (!check_liveness(kLive, "appending to every stream after the takeover")) return;
+  check_problems(fmt::format("node-down:{} ", raw(id)));
   read_everything();
   check_everything(history_, *judge_.view());
   (void)wait_until_all_up("the start of the node that was taken over");
@@ -300,6 +313,19 @@ std::string ClusterRun::unrest() {
     if (!view->nodes.is_live(row.owner)) return row.name + " has no live owner";
   }
   return find_unerased(*view, store_, cluster_.node(0).process().options().engine);
+}
+
+void ClusterRun::check_problems(const std::string& expected) {
+  for (std::size_t i = 0; i < cluster_.size(); ++i) {
+    StreamNode& node = cluster_.node(i).process();
+    if (!node.is_up()) continue;
+    const auto ids = std::make_shared<std::string>();
+    const auto list = [ids](drivers::Node& asked) { return list_problems(asked, ids); };
+    (void)world_.run(StreamClients::kHome, node.ask(list));
+    if (*ids == expected) continue;
+    history_.fail(
+        fmt::format("{} has the problems '{}' instead of '{}'", name_of(node), *ids, expected));
+  }
 }
 
 void ClusterRun::check_views() {

@@ -89,6 +89,8 @@ class ClusterRun {
   ports::Task<void> append_to_all(std::shared_ptr<bool> done);
   bool wait_for_rest();
   std::string unrest();
+  /// `expected` has the ID of each problem, followed by a space.
+  void check_problems(const std::string& expected);
   void check_views();
   void check_followers();
   void read_everything();

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <map>
 #include <memory>
+#include <optional>
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/version.h"
@@ -14,6 +15,7 @@
 #include "containers/model/state/format.h"
 #include "main/dry_run_guard.h"
 #include "main/help.h"
+#include "main/suggestions.h"
 
 namespace app {
 namespace {
@@ -113,21 +115,53 @@ std::string full_name(const CLI::App& app) {
   return parent == nullptr ? app.get_name() : full_name(*parent) + " " + app.get_name();
 }
 
-Parsed wrong(const CLI::App& at, const std::string& what) {
+Parsed wrong(const CLI::App& at, const std::string& what, const std::string& suggestion = "") {
   const std::string name = full_name(at);
   Parsed parsed;
-  parsed.output = fmt::format("{}: {}; see {} --help\n", name, one_line(what), name);
+  parsed.output = fmt::format("{}: {}; see {} --help{}\n", name, one_line(what), name,
+                              suggestion.empty() ? "" : " (did you mean " + suggestion + "?)");
   parsed.status = kUsage;
   return parsed;
+}
+
+/// The error for the first word that should name a command or group and does not. CLI11 skips such
+/// a word, so its own error can be about a later one, such as the flag in `logs -f`.
+std::optional<Parsed> unknown_command(const Tree& tree, const std::vector<CommandSpec>& commands,
+                                      const std::vector<std::string>& words) {
+  const bool is_grouped = !words.empty() && tree.groups.contains(words[0]);
+  const std::size_t index = is_grouped ? 1 : 0;
+  if (words.size() <= index || words[index].starts_with('-')) return std::nullopt;
+  const std::string& word = words[index];
+  const CLI::App& at = is_grouped ? *tree.groups.at(words[0]) : tree.root;
+  const auto is_named = [&word](const CLI::App* app) { return app->check_name(word); };
+  if (!at.get_subcommands(is_named).empty()) return std::nullopt;
+  std::string suggestion;
+  for (const std::string& path : suggest_commands(commands, is_grouped ? words[0] : "", word)) {
+    suggestion += fmt::format("{}`clouduler {}`", suggestion.empty() ? "" : " or ", path);
+  }
+  return wrong(at, "unknown command " + word, suggestion);
+}
+
+std::optional<Parsed> unknown_flag(const Tree& tree, const CLI::App& at, const std::string& hint) {
+  const std::vector<std::string> left_over = tree.root.remaining(true);
+  const auto flag = std::find_if(left_over.begin(), left_over.end(),
+                                 [](const std::string& word) { return word.starts_with('-'); });
+  if (flag == left_over.end()) return std::nullopt;
+  std::vector<FlagSpec> flags;
+  if (&at == &tree.root) flags.push_back({"version", "", "", ""});
+  for (const auto& leaf : tree.leaves) {
+    if (leaf->app == &at) flags = leaf->command->flags;
+  }
+  // A flag before its command is unknown too, but its spelling is right.
+  const std::string meant = suggest_flag(flags, *flag);
+  const bool is_new = !meant.empty() && meant != flag->substr(0, flag->find('='));
+  return wrong(at, "unknown flag " + *flag + hint, is_new ? "`" + meant + "`" : "");
 }
 
 /// Words that belong to nothing, or CLI11's own explanation if there are none.
 std::string explain(const CLI::App& root, const CLI::App& at, const CLI::ParseError& error) {
   const bool group = !at.get_subcommands({}).empty();
   const std::vector<std::string> left_over = root.remaining(true);
-  const auto flag = std::find_if(left_over.begin(), left_over.end(),
-                                 [](const std::string& word) { return word.starts_with('-'); });
-  if (flag != left_over.end()) return "unknown flag " + *flag;
   if (!left_over.empty()) {
     return (group ? "unknown command " : "unexpected argument ") + left_over.front();
   }
@@ -200,10 +234,12 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
       parsed.output = version_line();
       return parsed;
     }
+    if (const auto unknown = unknown_command(tree, commands, meant)) return *unknown;
     const CLI::App* at = deepest(tree.root);
     const bool lacks_mark = with_trailing != nullptr && trailing.empty() &&
                             dynamic_cast<const CLI::ExtrasError*>(&error) != nullptr;
     const char* hint = lacks_mark ? " (put -- before the command to run)" : "";
+    if (const auto unknown = unknown_flag(tree, *at, hint)) return *unknown;
     return wrong(*at, explain(tree.root, *at, error) + hint);
   }
   Parsed parsed;

@@ -1,15 +1,35 @@
 #include "containers/cli/commands.h"
 
+#include <map>
+
 #include "base/cli/client/token_commands.h"
 #include "base/cli/command.h"
 #include "containers/cli/volumes/backup_commands.h"
 #include "containers/cli/volumes/move_commands.h"
 #include "main/command_line.h"
 #include "main/openapi_command.h"
+#include "main/status_command.h"
 #include "streams/cli/server/serve.h"
 #include "streams/cli/stream_commands.h"
 
 namespace app {
+namespace {
+
+/// The commands that list, remove or show a group's own resource under another verb than `ls`, `rm`
+/// or `inspect`. docs/internals/command-line.md has the rules, and the commands that get no alias.
+const std::map<std::string, std::string>& standard_aliases() {
+  // clang-format off
+  static const std::map<std::string, std::string> kAliases{
+      {"admin nodes", "ls"}, {"settings get", "ls"},
+      {"stream delete", "rm"}, {"topic delete", "rm"}, {"group delete", "rm"},
+      {"admin remove", "rm"}, {"storage remove", "rm"},
+      {"stream head", "inspect"}, {"topic describe", "inspect"}, {"group describe", "inspect"},
+      {"cluster status", "inspect"}, {"storage status", "inspect"}, {"backup status", "inspect"}};
+  // clang-format on
+  return kAliases;
+}
+
+}  // namespace
 
 const std::vector<GroupSpec>& groups() {
   static const std::vector<GroupSpec> list{
@@ -59,6 +79,9 @@ const std::vector<GroupSpec>& groups() {
       {"registry", "Manage the registry logins of a container cluster",
        "  # List the logins\n"
        "  clouduler registry ls\n"},
+      {"notify", "Send the problems of a container cluster to webhooks",
+       "  # List the webhooks\n"
+       "  clouduler notify ls\n"},
       {"cluster", "Show the status of a container cluster, and rebalance its instances",
        "  # Show which instances would move, then ask for confirmation\n"
        "  clouduler cluster rebalance\n"},
@@ -108,8 +131,13 @@ std::vector<CommandSpec> all_commands() {
         volume_policy_commands, drive_commands, storage_commands, registry_commands,
         network_commands, file_commands, backup_commands, settings_commands})
     add(list());
+  add(notify_commands());
   add({deploy_streams_command()});
-  add({doctor_command(), openapi_command(), completion_command()});
+  add({status_command(), doctor_command(), openapi_command(), completion_command()});
+  for (CommandSpec& command : commands) {
+    const auto alias = standard_aliases().find(command.path);
+    if (alias != standard_aliases().end()) command.alias = alias->second;
+  }
   return commands;
 }
 

@@ -34,7 +34,10 @@ Choices choices_of(const std::vector<CommandSpec>& commands) {
     if (command.path == "completion") {
       for (const char* shell : {"bash", "zsh", "fish"}) flags.push_back({shell, "For this shell"});
     }
-    if (!command.alias.empty()) choices[command.path.substr(0, space + 1) + command.alias] = flags;
+    if (command.alias.empty()) continue;
+    const std::string group = command.path.substr(0, space);
+    choices[group].push_back({command.alias, "Alias of " + command.path.substr(space + 1)});
+    choices[group + " " + command.alias] = flags;
   }
   for (auto& [path, list] : choices) list.push_back({"--help", "Show help"});
   choices[""].push_back({"--version", "Print the version"});

@@ -10,15 +10,17 @@ namespace {
 constexpr auto kExemptFromDryRun = std::to_array<std::string_view>({
     // These change nothing.
     "stream read", "stream tail", "stream head", "stream ls", "admin cluster", "admin nodes",
-    "admin stream", "admin failovers", "admin backups", "admin verify-backup", "topic ls",
+    "admin stream", "admin failovers", "admin report-problems",
+    "admin backups", "admin verify-backup", "topic ls",
     "topic describe", "group ls", "group describe", "stack check", "stack ls", "stack ps",
     "stack config", "stack history", "stack logs", "stack stats", "service ls", "service inspect",
     "service ps", "service logs", "instance ls", "instance logs", "instance health", "node tokens",
     "node ls", "node inspect", "node stats", "cluster status", "events", "network status",
-    "network ls", "network inspect", "volume ls", "volume jobs", "volume backups",
+    "network ls", "network inspect", "volume ls", "volume inspect", "volume jobs",
+    "volume backups",
     "volume backup-status", "drive ls", "storage status", "registry ls", "config ls",
     "config inspect", "secret ls", "secret inspect", "settings get", "backup status", "token ls",
-    "consume", "doctor", "fsck", "openapi", "completion",
+    "consume", "status", "doctor", "fsck", "openapi", "completion", "notify ls",
     // A server and its helper processes must start in any environment.
     "serve", "daemon", "network-agent", "drive-worker", "git-worker", "guard", "stop-node",
 });

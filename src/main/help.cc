@@ -33,13 +33,17 @@ constexpr const char* kProgramExamples =
 /// The commands and groups of the program's help, by heading.
 const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level() {
   static const std::vector<std::pair<std::string, std::vector<std::string>>> kHeadings{
-      {"Streams", {"serve", "stream", "admin"}},
-      {"Kafka", {"topic", "group", "produce", "consume"}},
-      {"Containers", {"init",    "join",         "daemon",  "stack",    "service",  "instance",
-                      "node",    "cluster",      "events",  "network",  "volume",   "drive",
-                      "storage", "registry",     "config",  "secret",   "settings", "mark-drive",
-                      "backup",  "recovery-key", "restore", "emergency"}},
-      {"Tools", {"token", "doctor", "fsck", "verify", "bench", "openapi", "completion"}}};
+      {"Both services (everyday tasks)", {"status", "doctor", "token"}},
+      {"Streams (setup)", {"serve"}},
+      {"Streams and Kafka (everyday tasks)", {"stream", "topic", "group", "produce", "consume"}},
+      {"Streams (operation, backup and recovery)", {"admin", "fsck"}},
+      {"Containers (setup)",
+       {"init", "join", "daemon", "settings", "registry", "network", "notify"}},
+      {"Containers (everyday tasks)",
+       {"stack", "service", "instance", "config", "secret", "node", "cluster", "events"}},
+      {"Containers (storage)", {"volume", "drive", "mark-drive", "storage"}},
+      {"Containers (backup and recovery)", {"backup", "recovery-key", "restore", "emergency"}},
+      {"Tools", {"verify", "bench", "openapi", "completion"}}};
   return kHeadings;
 }
 

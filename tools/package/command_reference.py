@@ -24,9 +24,13 @@ INTRODUCTION = """\
 - Durations accept the units `ms`, `s`, `m`, `h`, `d` and `w`, as in `1.5s` or `1h30m`. A number alone means seconds, or
   milliseconds for `--wal-flush-ms`. `--older-than` and `node token --ttl` require a unit. For `--since`, a bare number is a Unix time.
 - Sizes accept units (`64k`, `10MiB`).
-- A command whose work continues in the cluster takes `--wait` and its opposite, `--detach`.
+- `--wait` and its opposite, `--detach`, choose whether a command waits for work that continues in the cluster. A command
+  that lists neither flag, such as `volume backup` or `volume restore`, always waits.
+- Where a group lists, removes or shows its resource under another verb, `ls`, `rm` or `inspect` is an alias. An alias has
+  the same options, confirmations and output as its command.
 - Data goes to stdout, and all other output to stderr.
 - The exit status is 0 on success, 1 if the operation failed, and 2 if the request or configuration is invalid.
+  `clouduler status` has [its own](problems.md).
 - Pass secrets in files, because other users can see arguments. The file name `-` means stdin. Set a PostgreSQL password
   in `PGPASSWORD`, `~/.pgpass` or `CLOUDULER_META_URL`, and S3 credentials in the `AWS_*` variables.
 - Commands send an access token only over TLS or to a loopback address.

@@ -17,6 +17,7 @@ COPIED = {
     "packaging/clouduler-daemon.service": "lib/systemd/system/clouduler-daemon.service",
     "packaging/add-user.sh": "lib/clouduler/add-user.sh",
     "packaging/install.sh": "install.sh",
+    "packaging/prometheus-alerts.yaml": f"{DOC}/examples/prometheus-alerts.yaml",
     "packaging/streams-stack.yaml": f"{DOC}/examples/streams-stack.yaml",
     "packaging/streams-on-storage.yaml": f"{DOC}/examples/streams-on-storage.yaml",
     **{f"packaging/chat/{name}": f"{DOC}/examples/chat/{name}"

@@ -5,23 +5,26 @@ import { ConfigPage } from "./files/config_page.tsx"
 import { FilesPage } from "./files/files_page.tsx"
 import { InstancePage } from "./instances/instance_page.tsx"
 import { InstancesPage } from "./instances/instances_page.tsx"
-import type { Ready } from "./net/container.ts"
+import type { Readiness, Status } from "./net/container_api.ts"
+import type { Live } from "./net/live.ts"
 import { useRoute } from "./net/route.ts"
 import { NetworkPage } from "./network/network_page.tsx"
 import { NodePage } from "./nodes/node_page.tsx"
 import { NodesPage } from "./nodes/nodes_page.tsx"
-import { Badge } from "./parts/badge.tsx"
+import { OverviewPage } from "./overview/overview_page.tsx"
 import { Frame } from "./parts/frame.tsx"
 import { NewStackPage } from "./stacks/new_stack_page.tsx"
 import { StackPage } from "./stacks/stack_page.tsx"
 import { StacksPage } from "./stacks/stacks_page.tsx"
+import { StatusContext, useLiveStatus } from "./status/use_status.ts"
 import { VolumesPage } from "./volumes/volumes_page.tsx"
 
 const PLACES = [
-  { path: "failover", title: "Failover" },
+  { path: "overview", title: "Overview" },
   { path: "nodes", title: "Nodes" },
   { path: "stacks", title: "Stacks" },
   { path: "instances", title: "Instances" },
+  { path: "failover", title: "Failover" },
   { path: "volumes", title: "Volumes" },
   { path: "network", title: "Network" },
   { path: "files", title: "Configs and secrets" },
@@ -29,7 +32,7 @@ const PLACES = [
   { path: "backup", title: "Backup" },
 ]
 
-function pageOf(ready: Ready, place: string, name: string | undefined) {
+function pageOf(ready: Readiness, status: Live<Status>, place: string, name: string | undefined) {
   switch (place) {
     case "nodes": return name === undefined ? <NodesPage /> : <NodePage key={name} name={name} />
     case "stacks": return name === undefined ? <StacksPage /> : <StackPage key={name} name={name} />
@@ -40,21 +43,18 @@ function pageOf(ready: Ready, place: string, name: string | undefined) {
     case "files": return name === undefined ? <FilesPage /> : <ConfigPage key={name} name={name} />
     case "events": return <EventsPage />
     case "backup": return <BackupPage />
-    default: return <FailoverPage ready={ready} />
+    case "failover": return <FailoverPage ready={ready} />
+    default: return <OverviewPage status={status} />
   }
 }
 
-function State({ ready }: { ready: Ready }) {
-  return <>
-    {ready.ready ? <Badge tone="good">ready</Badge> : <Badge tone="wait">{ready.reason ?? "not ready"}</Badge>}
-    {" "}{ready.leader === ready.node ? "leader" : ready.leader === null ? "no leader" : `leader is ${ready.leader}`}
-  </>
-}
-
-export function ContainerApp({ ready }: { ready: Ready }) {
-  const [place = "failover", name] = useRoute()
-  return <Frame node={<>node <b>{ready.node}</b></>} state={<State ready={ready} />} places={PLACES}
-    at={place === "new-stack" ? "stacks" : place}>
-    {pageOf(ready, place, name)}
-  </Frame>
+export function ContainerApp({ ready }: { ready: Readiness }) {
+  const [place = "overview", name] = useRoute()
+  const status = useLiveStatus<Status>("/v1/status")
+  return <StatusContext.Provider value={status.data}>
+    <Frame node={<>node <b>{ready.node}</b>{ready.leader === ready.node && ", leader"}</>} ready={ready} status={status}
+      lacksQuorum={!ready.quorum || status.data?.quorum === false} places={PLACES} at={place === "new-stack" ? "stacks" : place}>
+      {pageOf(ready, status, place, name)}
+    </Frame>
+  </StatusContext.Provider>
 }

@@ -1,9 +1,11 @@
 import { BalancePage } from "./balance/balance_page.tsx"
+import type { Live } from "./net/live.ts"
 import { useLive } from "./net/live.ts"
 import { useRoute } from "./net/route.ts"
-import type { Cluster } from "./net/streams.ts"
-import { Badge } from "./parts/badge.tsx"
+import type { ClusterStatus, NodeReadiness, Status } from "./net/stream_api.ts"
 import { Frame } from "./parts/frame.tsx"
+import type { Condition } from "./status/condition.ts"
+import { useLiveStatus } from "./status/use_status.ts"
 import { StreamBackupsPage } from "./streams/backups_page.tsx"
 import { OverviewPage } from "./streams/overview_page.tsx"
 import { StreamNodesPage } from "./streams/nodes_page.tsx"
@@ -23,13 +25,7 @@ const PLACES = [
   { path: "backups", title: "Backups" },
 ]
 
-export interface StreamReady {
-  ready: boolean
-  fenced: boolean
-  reason?: string
-}
-
-function pageOf(place: string, name: string | undefined, cluster: Cluster | undefined) {
+function pageOf(place: string, name: string | undefined, cluster: ClusterStatus | undefined, status: Live<Condition>) {
   switch (place) {
     case "nodes": return <StreamNodesPage />
     case "balance": return <BalancePage />
@@ -37,15 +33,15 @@ function pageOf(place: string, name: string | undefined, cluster: Cluster | unde
     case "topics": return <TopicsPage />
     case "failovers": return <TakeoversPage />
     case "backups": return <StreamBackupsPage cluster={cluster} />
-    default: return <OverviewPage />
+    default: return <OverviewPage status={status} />
   }
 }
 
-export function StreamApp({ ready }: { ready: StreamReady }) {
+export function StreamApp({ ready }: { ready: NodeReadiness }) {
   const [place = "overview", name] = useRoute()
-  const { data: cluster } = useLive<Cluster>("/admin/cluster", 5000)
+  const { data: cluster } = useLive<ClusterStatus>("/admin/cluster", 5000)
   const node = cluster && <>cluster {cluster.cluster_id}, node <b>{cluster.node_id}</b></>
-  const state = ready.ready ? <Badge tone="good">ready</Badge> : <Badge tone="wait">{ready.reason ?? "not ready"}</Badge>
+  const status = useLiveStatus<Status>("/admin/status")
   const places = PLACES.filter(one => one !== TOPICS || cluster?.kafka)
-  return <Frame node={node} state={state} places={places} at={place}>{pageOf(place, name, cluster)}</Frame>
+  return <Frame node={node} ready={ready} status={status} places={places} at={place}>{pageOf(place, name, cluster, status)}</Frame>
 }

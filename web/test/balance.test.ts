@@ -2,7 +2,7 @@ import assert from "node:assert/strict"
 import { test } from "node:test"
 import { MAX_RUN_MS, rebalance } from "../src/balance/rebalance.ts"
 import { deviationText } from "../src/balance/share.ts"
-import type { BalanceStep } from "../src/net/balance.ts"
+import type { BalanceStep } from "../src/net/stream_api.ts"
 
 const step = (started: number, remaining: number, pending: number, reason = ""): BalanceStep =>
   ({ started, remaining, pending, waiting_for: reason })

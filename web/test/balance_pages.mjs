@@ -40,6 +40,8 @@ async function signIn(page, token) {
 async function cluster(page) {
   await signIn(page, process.env.VIEWER)
   await fact(page, "last backup").getByText(/\d (s|min) ago/).waitFor()
+  await page.getByRole("region", { name: "Problems" }).getByText("different timeouts").waitFor()
+  await page.getByRole("banner").getByText(/^warning: \d+ problems?$/).waitFor()
   await inspect(page, "overview")
   await open(page, "Backups")
   await row(page, "Completed backups", MARKUP).waitFor()

@@ -12,7 +12,7 @@ const compose = command => `services:
 `
 const agree = (page, name) => page.getByRole("dialog").getByRole("button", { name }).click()
 
-await browse(url, async page => {
+await browse(`${url}/#/failover`, async page => {
   await page.getByRole("heading", { level: 1, name: "Failover" }).waitFor()
   await page.getByLabel("fence_timeout").fill("10m")
   await page.getByText("Must be shorter than node_timeout").waitFor()

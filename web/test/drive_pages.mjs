@@ -46,7 +46,7 @@ async function mocked(page) {
     if (route.request().method() === "PUT") settings = { ...settings, ...route.request().postDataJSON(), version: settings.version + 1 }
     return route.fulfill({ json: settings })
   })
-  await page.getByRole("listitem").getByText(warning).waitFor()
+  await page.getByRole("listitem").getByText(warning.replaceAll("`", "")).locator("code").waitFor()
   await page.getByText("No storage fence for nfs").waitFor()
   await save(page, "stop_grace", "2s")
   await page.getByLabel("drive_timeout").fill("soon")
@@ -75,4 +75,4 @@ async function mocked(page) {
   }
 }
 
-await browse(url, { real, mocked }[mode])
+await browse(`${url}/#/failover`, { real, mocked }[mode])

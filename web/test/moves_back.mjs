@@ -3,7 +3,7 @@ import { browse, check } from "./browse.mjs"
 
 const [url, id, node] = process.argv.slice(2)
 
-await browse(url, async page => {
+await browse(`${url}/#/failover`, async page => {
   await page.getByRole("heading", { name: "Incidents" }).waitFor()
   await page.getByText("reachable again").waitFor()
   await page.getByRole("button", { name: `Move back ${id} to ${node}` }).click()

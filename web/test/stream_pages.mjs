@@ -6,6 +6,7 @@ const agree = (page, name) => page.getByRole("dialog").getByRole("button", { nam
 await browse(process.argv[2], async page => {
   await page.getByRole("heading", { name: "Overview" }).waitFor()
   await page.getByText("WAL backlog").waitFor()
+  await page.getByRole("banner").getByText("healthy").waitFor()
   await check(page, "Overview")
 
   await open(page, "Streams")

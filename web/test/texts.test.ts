@@ -1,5 +1,6 @@
 import assert from "node:assert/strict"
 import { test } from "node:test"
+import { sentence, splitCode } from "../src/text/code_spans.ts"
 import { encodeBase64, textOfBase64 } from "../src/net/files.ts"
 import { offsetOf, recordOf } from "../src/net/streams.ts"
 import { differenceOf } from "../src/stacks/line_difference.ts"
@@ -87,4 +88,14 @@ test("offsets count records", () => {
   assert.deepEqual(jsonRecords(`[${odd.join(",")}]`, 0).map(record => record.text), odd)
   assert.deepEqual([...jsonRecords("", 0), ...jsonRecords("[]", 0)], [])
   assert.deepEqual(["text/plain", "application/json; a=b", "application/vnd.x+json", "image/png"].map(isText), [true, true, true, false])
+})
+
+test("only pairs of backticks on one line are code", () => {
+  assert.deepEqual(splitCode("run `a <b>` or `c`"), ["run ", "a <b>", " or ", "c", ""])
+  assert.deepEqual(splitCode("a ` b\nc ` d ``"), ["a ` b\nc ", " d ", "`"])
+})
+
+test("a message starts with a capital unless its first word is a name", () => {
+  assert.equal(sentence("node c is unreachable"), "Node c is unreachable")
+  for (const text of ["shop.db.1 was killed", "fence_timeout is short", "`clouduler stack ps` names it"]) assert.equal(sentence(text), text)
 })

@@ -162,7 +162,8 @@ std::string find_network_unrest(const ContainerHosts& hosts, const container::St
   if (!view.network.suspects.empty()) {
     return fmt::format("node {} is still suspect", core::raw(view.network.suspects.begin()->first));
   }
-  if (const auto warnings = network_warnings(view); !warnings.empty()) return warnings.front();
+  if (const auto warnings = warnings_of(network_problems(view)); !warnings.empty())
+    return warnings.front();
   std::string problem = find_floating_ip_unrest(hosts, view.network.settings.floating_ip);
   return problem.empty() ? Reachability(hosts, view, flapping).find_problem() : problem;
 }

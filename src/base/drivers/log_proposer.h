@@ -89,6 +89,11 @@ class LogProposer {
   /// The newest version. Contains everything that proposals returned so far have done.
   StatePtr view() const { return replica_.state(); }
 
+  /// The error of the latest append, if it failed.
+  const std::optional<core::Error>& append_error() const { return append_error_; }
+  /// When the log was last full, unless it has taken an ordinary append since.
+  std::optional<core::Time> full_at() const { return full_at_; }
+
   /// How far the log is applied, and its running checksum there.
   std::pair<core::Index, std::uint64_t> position() const {
     return {replica_.applied(), replica_.checksum()};
@@ -187,6 +192,8 @@ class LogProposer {
   bool is_appending_ = false;
   std::vector<Seen> seen_;
   std::optional<core::Error> broken_;  // The node cannot go on.
+  std::optional<core::Error> append_error_;
+  std::optional<core::Time> full_at_;
   bool is_stopped_ = false;
 
   std::uint64_t entries_since_snapshot_ = 0;

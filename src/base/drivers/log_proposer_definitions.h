@@ -159,6 +159,9 @@ template <cmdlog::Machine M>
 Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::append_and_apply(
     const Groups& batch) {
   const auto first = co_await log_.append(encode(batch), batch.front()->space);
+  append_error_ = first ? std::nullopt : std::optional(first.error());
+  if (first && batch.front()->space == ports::LogSpace::ordinary) full_at_.reset();
+  if (!first && first.error().code == Errc::full) full_at_ = timers_.now();
   if (first) co_return co_await outcomes_at(*first, batch);
   if (first.error().code == Errc::unknown) co_return co_await look_for(batch);
   if (first.error().code == Errc::corrupt) broken_ = first.error();

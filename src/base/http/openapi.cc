@@ -10,14 +10,15 @@
 
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
+#include "base/core/json/type_of.h"
+#include "base/http/message_schema.h"
+#include "base/http/messages.h"
 #include "base/http/schema.h"
 
 namespace http {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-constexpr NamedSchema kErrorSchema{"Error", "{error:str, message:str}"};
 
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;
@@ -48,10 +49,9 @@ std::string path_template(std::string_view pattern, Json& parameters) {
   return path.append(pattern);
 }
 
-core::Result<void> add_parameters(const ApiSpec& api, std::string_view text, const char* place,
-                                  Json& parameters) {
+core::Result<void> add_parameters(std::string_view text, const char* place, Json& parameters) {
   if (text.empty()) return {};
-  TRY(Json object, json_schema(text, api.schemas));
+  TRY(Json object, parameter_schema(text));
   const Json required = object["required"];
   for (const auto& [name, schema] : object["properties"].items()) {
     const bool is_required = std::find(required.begin(), required.end(), name) != required.end();
@@ -60,13 +60,10 @@ core::Result<void> add_parameters(const ApiSpec& api, std::string_view text, con
   return {};
 }
 
-core::Result<Json> content_json(const ApiSpec& api, std::string_view text) {
+Json content_json(const BodySpec& body, NamedTypes& named) {
   Json content = Json::object();
-  if (text.starts_with('@')) {
-    for (const std::string& type : words_of(text.substr(1))) content[type] = Json::object();
-  } else {
-    TRY(content["application/json"]["schema"], json_schema(text, api.schemas));
-  }
+  for (const std::string& type : words_of(body.media_types)) content[type] = Json::object();
+  if (body.type != nullptr) content["application/json"]["schema"] = schema_of(*body.type, named);
   return content;
 }
 
@@ -81,13 +78,13 @@ std::set<unsigned> error_statuses(const RouteTable& table, const RouteSpec& rout
   return statuses;
 }
 
-core::Result<Json> responses_json(const RouteTable& table, const RouteSpec& route) {
+Json responses_json(const RouteTable& table, const RouteSpec& route, NamedTypes& named) {
   Json responses = Json::object();
   for (const std::string& status : words_of(route.details.statuses)) {
     const unsigned number = core::parse_number<unsigned>(status).value_or(0);
     responses[status]["description"] = core::http_reason(number);
-    if (route.details.response.empty() || number == 204 || number == 304) continue;
-    TRY(responses[status]["content"], content_json(table.api, route.details.response));
+    if (!route.details.response.is_stated() || number == 204 || number == 304) continue;
+    responses[status]["content"] = content_json(route.details.response, named);
   }
   for (const unsigned status : error_statuses(table, route)) {
     Json& response = responses[std::to_string(status)];
@@ -95,13 +92,13 @@ core::Result<Json> responses_json(const RouteTable& table, const RouteSpec& rout
     response["description"] = core::http_reason(status);
     // The listener sends 413 as plain text, before the request reaches the router.
     if (!table.api.has_json_errors || status == 413) continue;
-    response["content"]["application/json"]["schema"]["$ref"] = "#/components/schemas/Error";
+    response["content"]["application/json"]["schema"] = schema_of(core::kTypeOf<Error>, named);
   }
   return responses;
 }
 
-core::Result<Json> operation_json(const RouteTable& table, const RouteSpec& route,
-                                  Json parameters) {
+core::Result<Json> operation_json(const RouteTable& table, const RouteSpec& route, Json parameters,
+                                  NamedTypes& named) {
   const auto right = route.grant.right();
   const std::string_view summary = route.summary;
   const std::size_t stop = summary.find(". ");
@@ -114,24 +111,27 @@ core::Result<Json> operation_json(const RouteTable& table, const RouteSpec& rout
   if (route.max_body_bytes != kNoBody && route.max_body_bytes != kListenerLimit) {
     json["x-max-body-bytes"] = route.max_body_bytes;
   }
-  TRY_VOID(add_parameters(table.api, route.details.query, "query", parameters));
-  TRY_VOID(add_parameters(table.api, route.details.headers, "header", parameters));
+  TRY_VOID(add_parameters(route.details.query, "query", parameters));
+  TRY_VOID(add_parameters(route.details.headers, "header", parameters));
   if (!parameters.empty()) json["parameters"] = std::move(parameters);
-  if (!route.details.request.empty()) {
-    TRY(Json content, content_json(table.api, route.details.request));
+  if (route.details.request.is_stated()) {
+    Json content = content_json(route.details.request, named);
+    const core::MessageType* type = route.details.request.type;
     const bool has_required_field =
-        content.contains(Json::json_pointer("/application~1json/schema/required"));
+        type != nullptr &&
+        std::ranges::any_of(core::fields_of(*type), &core::MessageField::is_always_written);
     json["requestBody"] = {{"required", has_required_field || !table.api.allows_empty_body},
                            {"content", std::move(content)}};
   }
-  TRY(json["responses"], responses_json(table, route));
+  json["responses"] = responses_json(table, route, named);
   return json;
 }
 
-core::Result<void> add_operations(const RouteTable& table, const RouteSpec& route, Json& paths) {
+core::Result<void> add_operations(const RouteTable& table, const RouteSpec& route, Json& paths,
+                                  NamedTypes& named) {
   Json parameters = Json::array();
   const std::string path = path_template(route.pattern, parameters);
-  TRY(const Json operation, operation_json(table, route, std::move(parameters)));
+  TRY(const Json operation, operation_json(table, route, std::move(parameters), named));
   // HEAD is listed only where it differs from GET.
   const Methods listed = (route.methods & kGet) != 0 ? route.methods & ~kHead : route.methods;
   for (const std::string_view method : method_names(listed)) {
@@ -152,18 +152,17 @@ core::Result<Json> openapi_document(const std::vector<const RouteTable*>& tables
   Json components;
   components["securitySchemes"]["token"] = {{"type", "http"}, {"scheme", "bearer"}};
   Json& schemas = components["schemas"];
-  TRY(schemas[std::string(kErrorSchema.name)], json_schema(kErrorSchema.schema, {}));
+  NamedTypes types;
   for (const RouteTable* table : tables) {
-    for (const NamedSchema& named : table->api.schemas) {
-      TRY(schemas[std::string(named.name)], json_schema(named.schema, table->api.schemas));
-    }
+    for (const core::MessageType* type : table->api.other_messages) schema_of(*type, types);
     for (const RouteSpec& route : table->routes) {
       if (route.summary.empty()) continue;
       const Json tag{{"name", route.section}};
       if (std::find(tags.begin(), tags.end(), tag) == tags.end()) tags.push_back(tag);
-      TRY_VOID(add_operations(*table, route, paths));
+      TRY_VOID(add_operations(*table, route, paths, types));
     }
   }
+  for (const auto& [name, type] : types) schemas[std::string(name)] = definition_of(*type, types);
   // Releases only add to an API, so its version stays 1.
   return Json{{"openapi", "3.1.0"},
               {"info", {{"title", tables.front()->api.title}, {"version", "1"}}},

@@ -44,10 +44,8 @@ std::vector<permit::Need> RouteTable::needs(const core::HttpRequest& request) co
 }
 
 bool RouteTable::has_preview(const RouteSpec& route) const {
-  std::string_view schema = route.details.request;
-  const auto named = std::ranges::find(api.schemas, schema, &NamedSchema::name);
-  if (named != api.schemas.end()) schema = named->schema;
-  return schema.find("dry_run?:") != std::string_view::npos;
+  const core::MessageType* request = route.details.request.type;
+  return request != nullptr && core::has_field(*request, "dry_run");
 }
 
 }  // namespace http

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/core/json/message_type.h"
 #include "base/http/error_status.h"
 #include "base/http/http_message.h"
 #include "base/http/path_pattern.h"
@@ -55,13 +56,25 @@ inline constexpr std::size_t kNoBody = 0;
 /// The body limit of a route that accepts every body that its listener accepts.
 inline constexpr std::size_t kListenerLimit = std::numeric_limits<std::size_t>::max();
 
-/// The optional columns of a route. base/http/schema.h defines the notation of the schemas.
-/// `request` and `response` may also be `@` and a list of media types, such as `@text/plain`.
+/// The body of a request or a response: a message, or a list of media types, such as `text/plain`.
+struct BodySpec {
+  constexpr BodySpec() = default;
+  constexpr BodySpec(const char* listed) : media_types(listed) {}
+  constexpr BodySpec(const core::MessageType& message) : type(&message) {}
+
+  bool is_stated() const { return type != nullptr || !media_types.empty(); }
+
+  std::string_view media_types{};
+  const core::MessageType* type = nullptr;
+};
+
+/// The optional columns of a route. base/http/schema.h defines the notation of the parameters.
+/// A row states a body only if its handler's signature does not.
 struct RouteDetails {
   std::string_view query{};    // An object schema with one field per query parameter.
   std::string_view headers{};  // An object schema with one field per request header.
-  std::string_view request{};
-  std::string_view response{};
+  BodySpec request{};
+  BodySpec response{};
   std::string_view statuses = "200";  // The statuses that `response` describes, such as "200 503".
   ErrorOverrides errors{};            // Replaces the API's overrides.
 };
@@ -78,19 +91,15 @@ struct RouteSpec {
   std::string_view section{};  // The heading in the API reference.
 };
 
-struct NamedSchema {
-  std::string_view name;
-  std::string_view schema;
-};
-
 /// The properties that all routes of a table share.
 struct ApiSpec {
   std::string_view title;
   PathSyntax syntax = PathSyntax::exact;
   bool allows_empty_body = false;  // An empty JSON body stands for `{}`.
+  /// The OpenAPI document also defines these, such as the lines of a streamed response.
+  std::vector<const core::MessageType*> other_messages{};
   bool has_json_errors = true;
   ErrorOverrides errors{};
-  std::vector<NamedSchema> schemas{};
 };
 
 struct RouteMatch {

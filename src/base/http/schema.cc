@@ -12,16 +12,17 @@
 namespace http {
 namespace {
 
-/// A recursive descent parser. Its input comes from the source code, so it needs no depth limit.
+/// Its input comes from the source code.
 class SchemaParser {
  public:
   using Json = nlohmann::ordered_json;
 
-  SchemaParser(std::string_view text, std::span<const NamedSchema> named)
-      : text_(text), rest_(text), named_(named) {}
+  explicit SchemaParser(std::string_view text) : text_(text), rest_(text) {}
 
   core::Result<Json> parse() {
-    TRY(Json schema, alternatives());
+    if (!take('{')) return expected("'{'");
+    TRY(Json schema, object());
+    skip_spaces();
     if (!rest_.empty()) return expected("the end");
     return schema;
   }
@@ -41,12 +42,6 @@ class SchemaParser {
   }
 
   core::Result<Json> single() {
-    if (take('{')) return object();
-    if (take('[')) {
-      TRY(Json items, alternatives());
-      if (!take(']')) return expected("']'");
-      return Json{{"type", "array"}, {"items", std::move(items)}};
-    }
     if (take('\'')) {
       const std::string value = until("'");
       if (!take('\'')) return expected("a closing quote");
@@ -57,13 +52,12 @@ class SchemaParser {
 
   core::Result<Json> object() {
     Json schema{{"type", "object"}};
-    if (take('}')) return schema;
     for (bool has_more = true; has_more; has_more = take(',')) {
       const std::string name = word();
-      const bool is_optional = take('?') || name == "*";
+      const bool is_optional = take('?');
       if (name.empty() || !take(':')) return expected("a field name and ':'");
       TRY(Json type, alternatives());
-      (name == "*" ? schema["additionalProperties"] : schema["properties"][name]) = std::move(type);
+      schema["properties"][name] = std::move(type);
       if (!is_optional) schema["required"].push_back(name);
     }
     if (!take('}')) return expected("',' or '}'");
@@ -74,17 +68,11 @@ class SchemaParser {
     if (name == "str") return Json{{"type", "string"}};
     if (name == "int") return Json{{"type", "integer"}};
     if (name == "uint") return Json{{"type", "integer"}, {"minimum", 0}};
-    if (name == "num") return Json{{"type", "number"}};
     if (name == "bool") return Json{{"type", "boolean"}};
-    if (name == "null") return Json{{"type", "null"}};
-    if (name == "any") return Json::object();
     if (const std::size_t dots = name.find(".."); dots != std::string::npos) {
       const auto min = core::parse_number<std::uint64_t>(name.substr(0, dots));
       const auto max = core::parse_number<std::uint64_t>(name.substr(dots + 2));
       if (min && max) return Json{{"type", "integer"}, {"minimum", *min}, {"maximum", *max}};
-    }
-    for (const NamedSchema& one : named_) {
-      if (one.name == name) return Json{{"$ref", "#/components/schemas/" + name}};
     }
     return expected(fmt::format("a type instead of '{}'", name));
   }
@@ -108,7 +96,7 @@ class SchemaParser {
 
   std::string word() {
     skip_spaces();
-    return until(" \n{}[]|,:?'");
+    return until(" \n{}|,:?'");
   }
 
   tl::unexpected<core::Error> expected(std::string_view what) const {
@@ -119,14 +107,12 @@ class SchemaParser {
 
   std::string_view text_;
   std::string_view rest_;
-  std::span<const NamedSchema> named_;
 };
 
 }  // namespace
 
-core::Result<nlohmann::ordered_json> json_schema(std::string_view text,
-                                                 std::span<const NamedSchema> named) {
-  return SchemaParser(text, named).parse();
+core::Result<nlohmann::ordered_json> parameter_schema(std::string_view text) {
+  return SchemaParser(text).parse();
 }
 
 }  // namespace http

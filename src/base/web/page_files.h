@@ -5,7 +5,7 @@
 namespace app {
 
 /// A file of the web page, as it was built from web/ and lies in this binary
-/// (docs/internals/decisions/0026-the-page-in-the-binary.md).
+/// (docs/internals/web-ui.md).
 struct PageFile {
   std::string_view path;  // Where it is served.
   std::string_view type;

@@ -9,11 +9,10 @@
 #include "containers/cli/commands.h"
 #include "containers/cli/git_flags.h"
 #include "containers/cli/recovery.h"
+#include "containers/model/api/settings.h"
 
 namespace app {
 namespace {
-
-using core::HttpMethod;
 
 constexpr const char* kTarget = "/v1/backup";
 
@@ -26,10 +25,10 @@ AdminTask create_key(AdminCall& call) {
   if (call.flags.is_set("recovery-key-file")) {
     CO_TRY(secret, read_recovery_secret(call.flags.text("recovery-key-file")));
   }
-  const ApiJson body{{"public_key", adapters::recovery_public_key(secret)}};
-  CO_TRY(ApiJson answer, co_await call.client.change(HttpMethod::put, "/v1/recovery-key", body));
+  const api::NewRecoveryKey request{adapters::recovery_public_key(secret)};
+  CO_TRY(auto answer, co_await call.client.put<api::RecoveryKey>("/v1/recovery-key", request));
   const std::string word = adapters::recovery_word(secret);
-  answer["recovery_key"] = word;
+  answer.json["recovery_key"] = word;
   const int status = call.show(answer, word + "\n");
   if (status == kDone) {
     tell(
@@ -58,15 +57,24 @@ CommandSpec create_key_command() {
 // ---- backup
 // --------------------------------------------------------------------------------------
 
-core::Result<ApiJson> backup_body(const Invocation& invocation) {
-  const Flags& flags = invocation.flags;
-  TRY(const GitAccess access, git_access(flags));
-  ApiJson body{{"url", invocation.arguments.at(0)}, {"branch", flags.text("branch")}};
-  if (!access.ssh_key.empty()) body["ssh_key"] = access.ssh_key;
-  if (!access.password.empty()) body["password"] = access.password;
-  if (!access.host_key.empty()) body["host_key"] = access.host_key;
-  if (flags.is_set("after")) body["after"] = flags.text("after");
-  return body;
+std::string git_backup_text(const Reply<api::Backup>& backup) {
+  return admin_table(backup.json);
+}
+
+AdminTask set_git_backup(AdminCall& call) {
+  CO_TRY(const GitAccess access, git_access(call.flags));
+  api::BackupTarget target{.url = call.arguments.at(0), .branch = call.flags.text("branch")};
+  if (!access.ssh_key.empty()) target.ssh_key = access.ssh_key;
+  if (!access.password.empty()) target.password = access.password;
+  if (!access.host_key.empty()) target.host_key = access.host_key;
+  if (call.flags.is_set("after")) target.after = call.flags.text("after");
+  CO_TRY(const auto backup, co_await call.client.put<api::Backup>(kTarget, target));
+  co_return call.show(backup, git_backup_text(backup));
+}
+
+AdminTask turn_off_git_backup(AdminCall& call) {
+  CO_TRY(const auto backup, co_await call.client.remove<api::Backup>(kTarget));
+  co_return call.show(backup, git_backup_text(backup));
 }
 
 CommandSpec backup_set_command() {
@@ -86,40 +94,32 @@ CommandSpec backup_set_command() {
           "  clouduler backup set https://bot@git.example/ops/backup.git --password-file token\n"
           "  # Back up to a bare repository on a shared file system\n"
           "  clouduler backup set /mnt/nas/backup.git\n",
-      .run =
-          [command](const Invocation& invocation) {
-            const auto body = backup_body(invocation);
-            if (!body) return complain(command, body.error());
-            return show_response(invocation, kContainerApi,
-                                 {.method = HttpMethod::put, .target = kTarget, .body = *body},
-                                 admin_table);
-          },
+      .run = calls(kContainerApi, set_git_backup),
       .details =
           "The cluster needs a recovery key first. The leader writes the backup, so a local path "
           "must exist on every node that can become the leader. See "
-          "docs/how-to/containers-backup.md."};
+          "docs/how-to/backup.md."};
 }
 
 CommandSpec simple_command(const std::string& name, const std::string& summary,
-                           const std::string& examples, const ApiRequest& question) {
+                           const std::string& examples, std::function<int(const Invocation&)> run) {
   const std::string command = "backup " + name;
   return {.path = command,
           .summary = summary,
           .arguments = {},
           .flags = api_flags(),
           .examples = examples,
-          .run = shows(kContainerApi, question, admin_table)};
+          .run = std::move(run)};
 }
 
 /// Succeeds only if the repository has the cluster's current state.
 AdminTask run_now(AdminCall& call) {
-  CO_TRY(ApiJson answer, co_await call.client.post("/v1/backup/now", nullptr));
-  const int status = call.show(answer, admin_table);
-  const bool is_checked = answer.value("checked", true);
-  if (status != kDone || (is_checked && answer["state"] == "saved")) co_return status;
-  const ApiJson& problem = answer["problem"];
-  const std::string why = problem.is_string()
-                              ? "the backup failed: " + problem.get<std::string>()
+  CO_TRY(const auto backup, co_await call.client.post<api::Backup>("/v1/backup/now"));
+  const int status = call.show(backup, git_backup_text(backup));
+  if (status != kDone || (backup.checked.value_or(true) && backup.state == "saved"))
+    co_return status;
+  const std::string why = backup.problem
+                              ? "the backup failed: " + *backup.problem
                               : "the backup has not finished; see `clouduler backup status`";
   co_return complain(call.command, why, kFailed);
 }
@@ -137,7 +137,7 @@ CommandSpec now_command() {
 }
 
 int run_worker(const Invocation&) {
-  return adapters::run_git_worker(0, 1);
+  adapters::run_git_worker();
 }
 
 }  // namespace
@@ -147,12 +147,12 @@ std::vector<CommandSpec> backup_commands() {
           simple_command("status", "Show the backup repository and whether it is up to date",
                          "  # Check that the last backup succeeded\n"
                          "  clouduler backup status\n",
-                         {.target = kTarget}),
+                         shows(kContainerApi, kTarget, git_backup_text)),
           now_command(),
           simple_command("off", "Turn off backups and keep the repository's contents",
                          "  # Stop backing up the cluster\n"
                          "  clouduler backup off\n",
-                         {.method = HttpMethod::remove, .target = kTarget})};
+                         calls(kContainerApi, turn_off_git_backup))};
 }
 
 CommandSpec git_worker_command() {
@@ -161,8 +161,8 @@ CommandSpec git_worker_command() {
           .arguments = {},
           .flags = {},
           .examples =
-              "  # Run a request that the daemon encoded\n"
-              "  clouduler git-worker < request\n",
+              "  # Serve the requests that arrive on standard input, which is a socket\n"
+              "  clouduler git-worker\n",
           .run = run_worker,
           .details =
               "The daemon runs git operations in this separate process so that it can kill one "

@@ -5,6 +5,8 @@
 
 #include "base/cli/client/admin_call.h"
 #include "base/cli/command.h"
+#include "containers/model/api/cluster.h"
+#include "containers/model/api/stacks.h"
 
 namespace app {
 
@@ -28,6 +30,7 @@ std::vector<CommandSpec> exec_commands();
 std::vector<CommandSpec> log_commands();
 std::vector<CommandSpec> stats_commands();
 std::vector<CommandSpec> registry_commands();
+std::vector<CommandSpec> notify_commands();
 std::vector<CommandSpec> volume_commands();
 std::vector<CommandSpec> drive_commands();
 std::vector<CommandSpec> storage_commands();
@@ -57,10 +60,10 @@ std::vector<FlagSpec> deploy_flags();
 constexpr const char* kGitWorker = "git-worker";
 
 /// The responses of /v1/nodes and /v1/stacks as tables.
-std::string stack_table(const ApiJson& answer);
-std::string node_table(const ApiJson& answer);
+std::string stack_table(const Reply<api::StackList>& list);
+std::string node_table(const Reply<api::NodeList>& list);
 
-/// The answer of /v1/instances for people.
-std::string instance_table(const ApiJson& answer);
+/// Lists the instances, the stopping containers and the volumes that stay on their node.
+std::string instance_table(api::InstanceList list);
 
 }  // namespace app

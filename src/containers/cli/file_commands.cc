@@ -6,15 +6,26 @@
 #include "base/cli/terminal.h"
 #include "base/core/encoding/base64.h"
 #include "containers/cli/commands.h"
+#include "containers/model/api/settings.h"
 
 namespace app {
 namespace {
 
-using core::HttpMethod;
-
 /// `config` or `secret`: the commands are the same.
 std::string file_target(const std::string& kind, const std::string& name) {
   return fmt::format("/v1/{}s/{}", kind, escaped(name));
+}
+
+AdminTask put_kept_file(AdminCall& call, std::string kind, bool is_new) {
+  const std::string& name = call.arguments.at(0);
+  CO_TRY(const std::string text, read_text(call.arguments.at(1)));
+  const api::FileContent content{.base64 = core::to_base64(text)};
+  const std::string target = file_target(kind, name);
+  auto sending = is_new ? call.client.post<api::FileResult>(target, content)
+                        : call.client.put<api::FileResult>(target, content);
+  CO_TRY(const auto file, co_await std::move(sending));
+  co_return call.show(
+      file, fmt::format("{} {} is at version {}\n", kind, name, file.version.value_or(0)));
 }
 
 CommandSpec put_command(const std::string& kind, bool is_new) {
@@ -35,21 +46,21 @@ CommandSpec put_command(const std::string& kind, bool is_new) {
           .arguments = {"NAME", "FILE"},
           .flags = api_flags(),
           .examples = example,
-          .run = [kind, command, is_new](const Invocation& invocation) {
-            const std::string name = invocation.arguments.at(0);
-            const auto text = read_text(invocation.arguments.at(1));
-            if (!text) return complain(command, text.error());
-            std::string coded;
-            core::append_base64(*text, coded);
-            return show_response(invocation, kContainerApi,
-                                 {.method = is_new ? HttpMethod::post : HttpMethod::put,
-                                  .target = file_target(kind, name),
-                                  .body = {{"base64", std::move(coded)}}},
-                                 [&](const ApiJson& answer) {
-                                   return fmt::format("{} {} is at version {}\n", kind, name,
-                                                      answer["version"].get<std::uint64_t>());
-                                 });
-          }};
+          .run = calls(kContainerApi, [kind, is_new](AdminCall& call) {
+            return put_kept_file(call, kind, is_new);
+          })};
+}
+
+std::string file_table(const std::vector<api::File>& files) {
+  return table_of(core::json_of(files), {"name", "version", "changed_at", "used_by"});
+}
+
+std::string config_table(const Reply<api::ConfigList>& list) {
+  return file_table(list.configs);
+}
+
+std::string secret_table(const Reply<api::SecretList>& list) {
+  return file_table(list.secrets);
 }
 
 CommandSpec ls_command(const std::string& kind) {
@@ -60,13 +71,15 @@ CommandSpec ls_command(const std::string& kind) {
           .examples = fmt::format("  # List all {0}s in the cluster\n"
                                   "  clouduler {0} ls\n",
                                   kind),
-          .run = [kind](const Invocation& invocation) {
-            return show_response(
-                invocation, kContainerApi, {.target = fmt::format("/v1/{}s", kind)},
-                [&](const ApiJson& answer) {
-                  return table_of(answer[kind + "s"], {"name", "version", "changed_at", "used_by"});
-                });
-          }};
+          .run = kind == "secret" ? shows(kContainerApi, "/v1/secrets", secret_table)
+                                  : shows(kContainerApi, "/v1/configs", config_table)};
+}
+
+AdminTask inspect_kept_file(AdminCall& call, std::string kind) {
+  CO_TRY(const auto file,
+         co_await call.client.get<api::File>(file_target(kind, call.arguments.at(0))));
+  if (kind == "secret") co_return call.show(file, admin_table(file.json));
+  co_return call.show(file, core::decode_base64(file.base64.value_or("")).value_or(""));
 }
 
 CommandSpec inspect_command(const std::string& kind) {
@@ -79,15 +92,14 @@ CommandSpec inspect_command(const std::string& kind) {
           .examples = fmt::format("  # Inspect the {0} named site\n"
                                   "  clouduler {0} inspect site\n",
                                   kind),
-          .run = [kind, is_secret](const Invocation& invocation) {
-            return show_response(
-                invocation, kContainerApi,
-                {.target = file_target(kind, invocation.arguments.at(0))},
-                [&](const ApiJson& answer) {
-                  if (is_secret) return admin_table(answer);
-                  return core::decode_base64(answer["base64"].get<std::string>()).value_or("");
-                });
-          }};
+          .run = calls(kContainerApi,
+                       [kind](AdminCall& call) { return inspect_kept_file(call, kind); })};
+}
+
+AdminTask remove_kept_file(AdminCall& call, std::string kind) {
+  const std::string& name = call.arguments.at(0);
+  CO_TRY(const auto file, co_await call.client.remove<api::Removed>(file_target(kind, name)));
+  co_return call.show(file, fmt::format("{} {} is removed\n", kind, name));
 }
 
 CommandSpec rm_command(const std::string& kind) {
@@ -98,13 +110,8 @@ CommandSpec rm_command(const std::string& kind) {
           .examples = fmt::format("  # Remove the {0} named site\n"
                                   "  clouduler {0} rm site\n",
                                   kind),
-          .run = [kind](const Invocation& invocation) {
-            const std::string name = invocation.arguments.at(0);
-            return show_response(
-                invocation, kContainerApi,
-                {.method = HttpMethod::remove, .target = file_target(kind, name)},
-                [&](const ApiJson&) { return fmt::format("{} {} is removed\n", kind, name); });
-          }};
+          .run = calls(kContainerApi,
+                       [kind](AdminCall& call) { return remove_kept_file(call, kind); })};
 }
 
 }  // namespace

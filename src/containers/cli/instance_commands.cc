@@ -20,22 +20,10 @@ std::string instance_target(const std::string& id) {
   return "/v1/instances/" + escaped(id);
 }
 
-/// The API reports `safe_in` to the millisecond, which is too precise for a table.
-ApiJson with_rounded_waits(ApiJson leaving) {
-  for (ApiJson& run : leaving) {
-    ApiJson& safe_in = run["safe_in"];
-    if (!safe_in.is_string()) continue;
-    const auto ms = core::parse_duration_ms(safe_in.get<std::string>());
-    if (ms) safe_in = core::rounded_duration_text(*ms);
-  }
-  return leaving;
-}
-
 /// The largest whole unit: `45s`, `12m`, `3h`, `20d`.
-ApiJson age_cell(const ApiJson& since) {
+ApiJson age_cell(const std::optional<std::string>& since) {
   using namespace std::chrono;
-  if (!since.is_string()) return nullptr;
-  const auto since_ns = container::parse_log_time(since.get<std::string>());
+  const auto since_ns = container::parse_log_time(since.value_or(""));
   if (!since_ns) return nullptr;
   const nanoseconds age =
       std::max(system_clock::now().time_since_epoch() - nanoseconds(*since_ns), nanoseconds(0));
@@ -46,38 +34,38 @@ ApiJson age_cell(const ApiJson& since) {
 }
 
 /// Adds `age`, and shortens container IDs and image digests as Docker does.
-ApiJson with_short_cells(ApiJson instances) {
+ApiJson instance_cells(api::Instance one) {
   constexpr std::size_t kShortId = 12;
   constexpr std::string_view kDigest = "sha256:";
-  for (ApiJson& row : instances) {
-    row["ports"] = compact_ports(row["ports"]);
-    if (row.contains("total_restarts")) row["restarts"] = row["total_restarts"];
-    row["age"] = age_cell(row["placed_at"]);
-    if (auto* id = row["container"].get_ptr<std::string*>()) *id = id->substr(0, kShortId);
-    auto* image = row["image"].get_ptr<std::string*>();
-    const std::size_t digest = image == nullptr ? std::string::npos : image->find(kDigest);
-    if (digest != std::string::npos) *image = image->substr(0, digest + kDigest.size() + kShortId);
-  }
-  return instances;
+  one.ports = compact_ports(one.ports);
+  one.restarts = std::max<std::uint64_t>(one.restarts, one.total_restarts);
+  if (one.container) one.container = one.container->substr(0, kShortId);
+  const std::size_t digest = one.image.value_or("").find(kDigest);
+  if (digest != std::string::npos)
+    *one.image = one.image->substr(0, digest + kDigest.size() + kShortId);
+  ApiJson row = core::json_of(one);
+  row["age"] = age_cell(one.placed_at);
+  return row;
 }
 
-/// Until it is up where it was sent.
-ports::Task<core::Result<ApiJson>> await_move(AdminClient& client, const std::string& id,
-                                              const std::string& to, const WaitOptions& options) {
-  InstanceWait wait;
-  wait.target = instance_target(id);
-  wait.select = [to](const ApiJson& instance) -> core::Result<ApiJson> {
-    const ApiJson& node = instance["node"];
-    if (node.is_null() || node == to) return ApiJson{{"instances", ApiJson::array({instance})}};
-    return core::fail(core::Errc::conflict,
-                      fmt::format("the instance was placed on node {}, because node {} does not "
-                                  "meet its constraints, ports or reservations",
-                                  node.get<std::string>(), to));
-  };
-  wait.deadline = options.deadline();
-  wait.timeout_message =
-      "--timeout expired before the instance was up; the move continues in the background";
-  return await_up(client, std::move(wait));
+core::Result<void> check_moved(const AwaitedStack& stack, const std::string& id,
+                               const std::string& to) {
+  if (stack.details.runs.instances.empty()) {
+    return core::fail(core::Errc::not_found, fmt::format("instance '{}' does not exist", id));
+  }
+  const auto& node = stack.details.runs.instances.front().node;
+  if (node.value_or(to) == to) return {};
+  return core::fail(core::Errc::conflict,
+                    fmt::format("the instance was placed on node {}, because node {} does not "
+                                "meet its constraints, ports or reservations",
+                                *node, to));
+}
+
+AdminTask list_instances(AdminCall& call) {
+  const std::string& stack = call.flags.text("stack");
+  const std::string target = "/v1/instances" + (stack.empty() ? "" : "?stack=" + escaped(stack));
+  CO_TRY(const auto list, co_await call.client.get<api::InstanceList>(target));
+  co_return call.show(list, instance_table(list));
 }
 
 AdminTask move_instance(AdminCall& call) {
@@ -89,10 +77,19 @@ AdminTask move_instance(AdminCall& call) {
   }
   const std::string& id = call.arguments.at(0);
   const std::string& to = call.flags.text("to");
-  const ApiJson body{{"to", to}, {"leave_volumes", leaves}};
-  CO_TRY(const ApiJson moving, co_await call.client.post(instance_target(id) + "/move", body));
+  const api::InstanceMove request{to, leaves};
+  CO_TRY(const auto moving,
+         co_await call.client.post<api::InstanceMoved>(instance_target(id) + "/move", request));
   if (!wait.waits) co_return call.show(moving, fmt::format("{} is moving to {}\n", id, to));
-  CO_TRY(const ApiJson moved, co_await await_move(call.client, id, to, wait));
+  const InstanceWait arrival{
+      .stack = id.substr(0, id.find('.')),
+      .deadline = wait.deadline(),
+      .timeout_message =
+          "--timeout expired before the instance was up; the move continues in the background",
+      .is_selected = [&id](const std::string& one) { return one == id; },
+      .inspect = [&](AwaitedStack& stack) { return check_moved(stack, id, to); }};
+  CO_TRY_VOID(co_await await_up(call.client, arrival));
+  CO_TRY(const auto moved, co_await call.client.get<api::Instance>(instance_target(id)));
   co_return call.show(moved, fmt::format("{} runs on {}\n", id, to));
 }
 
@@ -125,30 +122,29 @@ CommandSpec instance_ls_command() {
               "  clouduler instance ls\n"
               "  # List the instances of one stack as JSON\n"
               "  clouduler instance ls --stack shop --json\n",
-          .run = [](const Invocation& invocation) {
-            const std::string& stack = invocation.flags.text("stack");
-            const std::string query = stack.empty() ? "" : "?stack=" + escaped(stack);
-            return show_response(invocation, kContainerApi, {.target = "/v1/instances" + query},
-                                 instance_table);
-          }};
+          .run = calls(kContainerApi, list_instances)};
 }
 
 }  // namespace
 
-std::string instance_table(const ApiJson& answer) {
-  std::string text =
-      table_of(with_short_cells(answer["instances"]),
-               {"id", "node", "state", "restarts", "age", "image", "container", "ports", "why"});
-  if (!answer["leaving"].empty()) {
-    text +=
-        "\n"
-        "containers that are stopping:\n" +
-        table_of(with_rounded_waits(answer["leaving"]),
-                 {"id", "node", "epoch", "serving", "safe_in", "why"});
+std::string instance_table(api::InstanceList list) {
+  ApiJson rows = ApiJson::array();
+  for (api::Instance& one : list.instances) rows.push_back(instance_cells(std::move(one)));
+  std::string text = table_of(
+      rows, {"id", "node", "state", "restarts", "age", "image", "container", "ports", "why"});
+  for (api::LeavingRun& run : list.leaving) {
+    // The API reports milliseconds, which are too precise for a table.
+    const auto ms = core::parse_duration_ms(run.safe_in.value_or(""));
+    if (ms) run.safe_in = core::rounded_duration_text(*ms);
   }
-  if (const ApiJson volumes = answer.value("volumes", ApiJson::array()); !volumes.empty()) {
+  if (!list.leaving.empty()) {
+    text +=
+        "\ncontainers that are stopping:\n" +
+        table_of(core::json_of(list.leaving), {"id", "node", "epoch", "serving", "safe_in", "why"});
+  }
+  if (!list.volumes.empty()) {
     text += "\nvolumes that stay on their node:\n" +
-            table_of(volumes, {"instance", "path", "node", "state", "name"});
+            table_of(core::json_of(list.volumes), {"instance", "path", "node", "state", "name"});
   }
   return text;
 }

@@ -15,23 +15,17 @@
 namespace app {
 namespace {
 
-/// Sends a request about the member of the collection `request.target` that the argument names.
-int request_named(const Invocation& invocation, ApiRequest request, const ResponseText& to_text) {
-  const std::string& name = invocation.arguments.at(0);
-  if (name.empty()) return complain(invocation.command, "the name must not be empty", kUsage);
-  request.target += "/" + escaped(name);
-  return show_response(invocation, kContainerApi, request, to_text);
-}
-
 AdminTask show_network_status(AdminCall& call) {
-  CO_TRY(ApiJson status, co_await call.client.get("/v1/network"));
-  const auto checks = co_await call.client.get("/v1/network/checks");
-  if (checks) {
-    status.update(*checks);
-  } else if (checks.error().status != 404) {  // A node of an earlier release has no checks.
-    status["warnings"].push_back("no test packets were sent: " + checks.error().context);
+  CO_TRY(auto status, co_await call.client.get<api::NetworkStatus>("/v1/network"));
+  const auto list = co_await call.client.get<api::NetworkCheckList>("/v1/network/checks");
+  if (list) {
+    status.json.update(list->json);
+  } else if (list.error().status != 404) {  // A node of an earlier release has no checks.
+    status.warnings.push_back("no test packets were sent: " + list.error().context);
+    status.json["warnings"] = status.warnings;
   }
-  co_return call.show(status, network_status_text);
+  co_return call.show(
+      status, network_status_text(status, list ? list->checks : std::vector<api::NetworkCheck>()));
 }
 
 CommandSpec network_status_command() {
@@ -57,7 +51,7 @@ CommandSpec network_ls_command() {
           .examples =
               "  # List the networks with their subnets and stacks\n"
               "  clouduler network ls\n",
-          .run = shows(kContainerApi, {.target = "/v1/networks"}, networks_text)};
+          .run = shows(kContainerApi, "/v1/networks", networks_text)};
 }
 
 CommandSpec network_inspect_command() {
@@ -68,25 +62,19 @@ CommandSpec network_inspect_command() {
           .examples =
               "  # Show the default network of stack shop\n"
               "  clouduler network inspect shop_default\n",
-          .run = [](const Invocation& invocation) {
-            return request_named(invocation, {.target = "/v1/networks"}, network_text);
-          }};
+          .run = shows_member(kContainerApi, "/v1/networks", network_text)};
 }
 
-int create_network(const Invocation& invocation) {
-  const auto is_internal = invocation.flags.on("internal");
-  if (!is_internal) return complain("network create", is_internal.error());
-  return request_named(
-      invocation,
-      {.method = core::HttpMethod::put,
-       .target = "/v1/networks",
-       .body = {{"internal", *is_internal}}},
-      [](const ApiJson& network) {
-        const std::string name = network.value("name", "");
-        const std::string docker_name = network.value("docker_name", name);
-        return fmt::format("network {} has the subnet {}\n", name, network.value("subnet", "")) +
-               (docker_name == name ? "" : fmt::format("Docker knows it as {}\n", docker_name));
-      });
+AdminTask create_network(AdminCall& call) {
+  CO_TRY(const bool is_internal, call.flags.on("internal"));
+  CO_TRY(const std::string path, member_path(call, "/v1/networks"));
+  const api::NewNetwork request{.internal = is_internal};
+  CO_TRY(const auto network, co_await call.client.put<api::Network>(path, request));
+  std::string text = fmt::format("network {} has the subnet {}\n", network.name, network.subnet);
+  if (!network.docker_name.empty() && network.docker_name != network.name) {
+    text += "Docker knows it as " + network.docker_name + "\n";
+  }
+  co_return call.show(network, text);
 }
 
 CommandSpec network_create_command() {
@@ -98,10 +86,16 @@ CommandSpec network_create_command() {
           .examples =
               "  # Create a network for a proxy and the stacks behind it\n"
               "  clouduler network create edge\n",
-          .run = create_network,
+          .run = calls(kContainerApi, create_network),
           .details =
               "A compose file uses the network by declaring it with `external: true`. The command "
               "also succeeds if it has already created the same network."};
+}
+
+AdminTask remove_network(AdminCall& call) {
+  CO_TRY(const std::string path, member_path(call, "/v1/networks"));
+  CO_TRY(const auto network, co_await call.client.remove<api::Removed>(path));
+  co_return call.show(network, "network " + network.removed + " was removed\n");
 }
 
 CommandSpec network_rm_command() {
@@ -112,13 +106,7 @@ CommandSpec network_rm_command() {
           .examples =
               "  # Remove the network named edge\n"
               "  clouduler network rm edge\n",
-          .run = [](const Invocation& invocation) {
-            return request_named(
-                invocation, {.method = core::HttpMethod::remove, .target = "/v1/networks"},
-                [](const ApiJson& response) {
-                  return fmt::format("network {} was removed\n", response.value("removed", ""));
-                });
-          }};
+          .run = calls(kContainerApi, remove_network)};
 }
 
 /// Removes the unused bridges of all clusters, and reports on standard error those that stay.
@@ -221,17 +209,14 @@ std::vector<CommandSpec> service_commands() {
            .flags = api_flags(),
            .examples = "  # List the services of all stacks\n"
                        "  clouduler service ls\n",
-           .run = shows(kContainerApi, {.target = "/v1/services"}, services_text)},
+           .run = shows(kContainerApi, "/v1/services", services_text)},
           {.path = "service inspect",
            .summary = "Show a service's names, addresses, ports and backends",
            .arguments = {"ID"},
            .flags = api_flags(),
            .examples = "  # Show which instances of service web in stack shop get new connections\n"
                        "  clouduler service inspect shop.web\n",
-           .run =
-               [](const Invocation& invocation) {
-                 return request_named(invocation, {.target = "/v1/services"}, service_text);
-               },
+           .run = shows_member(kContainerApi, "/v1/services", service_text),
            .details = "ID has the form STACK.SERVICE."}};
 }
 

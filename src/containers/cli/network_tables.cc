@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <utility>
 #include <vector>
 
 #include "base/cli/client/admin_table.h"
@@ -24,107 +23,100 @@ std::string titled_table(const char* title, const ApiJson& rows,
   return rows.empty() ? "" : fmt::format("\n{}:\n{}", title, table_of(rows, columns));
 }
 
-ApiJson floating_ip_cell(const ApiJson& floating) {
-  if (floating.is_null()) return nullptr;
-  const std::string address = floating.value("address", "");
-  if (floating["holder"].is_null()) return address + ", not held by any node";
-  if (const auto user = floating.find("used_by"); user != floating.end() && user->is_string()) {
-    return fmt::format("{}, not taken because {} uses it", address, user->get<std::string>());
-  }
-  return fmt::format("{}, {} node {}", address,
-                     floating.value("withdrawn", false) ? "being withdrawn from" : "held by",
-                     floating.value("holder", ""));
+ApiJson floating_ip_cell(const core::Nullable<api::FloatingIp>& ip) {
+  if (!ip) return nullptr;
+  if (!ip->holder) return ip->address + ", not held by any node";
+  if (ip->used_by)
+    return fmt::format("{}, not taken because {} uses it", ip->address, *ip->used_by);
+  return fmt::format("{}, {} node {}", ip->address,
+                     ip->withdrawn ? "being withdrawn from" : "held by", *ip->holder);
 }
 
 /// Such as `8080:80/tcp (ingress)`. Docker chooses the published port if the first number is
 /// missing.
-ApiJson port_cells(const ApiJson& ports) {
-  ApiJson cells = ApiJson::array();
-  for (const ApiJson& port : ports) {
-    const container::PortRange range{port.value("host_ip", ""), port.value("published", 0),
-                                     port.value("target", 0), port.value("protocol", "")};
-    cells.push_back(fmt::format("{} ({})", port_range_text(range), port.value("mode", "")));
-  }
-  return cells;
+std::string service_port_cell(const api::ServicePort& port) {
+  const container::PortRange range{port.host_ip, static_cast<int>(port.published),
+                                   static_cast<int>(port.target), port.protocol};
+  return fmt::format("{} ({})", port_range_text(range), port.mode);
 }
 
-std::string healthy_cell(const ApiJson& service) {
-  return fmt::format("{}/{}", service.value("healthy", 0), service.value("replicas", 0));
-}
-
-std::string checks_text(const ApiJson& checks) {
-  std::string text = titled_table("checks", checks, {"node", "step", "result", "detail"});
-  for (const ApiJson& check : checks) {
-    if (json_field::text(check, "result") != "failed") continue;
-    text += fmt::format("warning: the {} check failed on node {}: {}\n",
-                        json_field::text(check, "step"), json_field::text(check, "node"),
-                        json_field::text(check, "remedy"));
-  }
-  return text;
+std::string healthy_cell(const api::Service& service) {
+  return fmt::format("{}/{}", service.healthy, service.replicas);
 }
 
 }  // namespace
 
-std::string network_status_text(const ApiJson& status) {
-  const ApiJson summary{{"enabled", status["enabled"]},
-                        {"mtu", status["mtu"]},
-                        {"floating_ip", floating_ip_cell(status["floating_ip"])}};
-  return admin_table(summary) +
-         titled_table("nodes", status["nodes"],
-                      {"name", "state", "link_mtu", "unreached", "blocked_ports", "problem"}) +
-         checks_text(json_field::list(status, "checks")) + warnings_text(status);
+std::string network_status_text(const api::NetworkStatus& status,
+                                const std::vector<api::NetworkCheck>& checks) {
+  const ApiJson summary{{"enabled", status.enabled},
+                        {"mtu", status.mtu},
+                        {"floating_ip", floating_ip_cell(status.floating_ip)}};
+  std::string text =
+      admin_table(summary) +
+      titled_table("nodes", core::json_of(status.nodes),
+                   {"name", "state", "link_mtu", "unreached", "blocked_ports", "problem"}) +
+      titled_table("checks", core::json_of(checks), {"node", "step", "result", "detail"});
+  for (const api::NetworkCheck& check : checks) {
+    if (check.result != "failed") continue;
+    text += fmt::format("warning: the {} check failed on node {}: {}\n", check.step, check.node,
+                        check.remedy.value_or(""));
+  }
+  return text + warnings_text(status.warnings);
 }
 
-std::string networks_text(const ApiJson& response) {
-  ApiJson rows = response["networks"];
-  for (ApiJson& row : rows) row["services"] = row["services"].size();
+std::string networks_text(const Reply<api::NetworkList>& list) {
+  ApiJson rows = ApiJson::array();
+  for (const api::Network& network : list.networks) {
+    rows.emplace_back(core::json_of(network))["services"] = network.services.size();
+  }
   return table_of(
       rows, {"name", "subnet", "internal", "standalone", "services", "free_addresses", "stacks"});
 }
 
-std::string network_text(const ApiJson& network) {
-  ApiJson backends = ApiJson::array();
-  for (const ApiJson& service : network["services"]) {
-    backends.insert(backends.end(), service["backends"].begin(), service["backends"].end());
+std::string network_text(const Reply<api::Network>& network) {
+  std::vector<api::NetworkBackend> backends;
+  for (const api::NetworkService& service : network.services) {
+    backends.insert(backends.end(), service.backends.begin(), service.backends.end());
   }
-  return field_lines(network, {"name", "subnet", "internal", "standalone", "free_addresses",
-                               "docker_name"}) +
-         titled_table("services", network["services"], {"id", "virtual_ip", "healthy", "names"}) +
-         titled_table("backends", backends, {"instance", "node", "address", "state"});
+  return field_lines(network.json, {"name", "subnet", "internal", "standalone", "free_addresses",
+                                    "docker_name"}) +
+         titled_table("services", network.json["services"],
+                      {"id", "virtual_ip", "healthy", "names"}) +
+         titled_table("backends", core::json_of(backends),
+                      {"instance", "node", "address", "state"});
 }
 
-std::string services_text(const ApiJson& response) {
-  ApiJson rows = response["services"];
-  for (ApiJson& row : rows) {
-    ApiJson addresses = ApiJson::array();
-    for (const ApiJson& network : row["networks"]) {
-      if (!network["virtual_ip"].is_null()) addresses.push_back(network["virtual_ip"]);
+std::string services_text(const Reply<api::ServiceList>& list) {
+  ApiJson rows = ApiJson::array();
+  for (const api::Service& service : list.services) {
+    ApiJson& row = rows.emplace_back(core::json_of(service));
+    row["healthy"] = healthy_cell(service);
+    for (const api::ServiceNetwork& network : service.networks) {
+      if (network.virtual_ip) row["virtual_ips"].push_back(*network.virtual_ip);
     }
-    row["virtual_ips"] = std::move(addresses);
-    row["healthy"] = healthy_cell(row);
-    row["ports"] = port_cells(row["ports"]);
+    row["ports"].clear();
+    for (const api::ServicePort& port : service.ports)
+      row["ports"].push_back(service_port_cell(port));
   }
   return table_of(rows, {"id", "healthy", "cluster_network", "virtual_ips", "ports"});
 }
 
-std::string service_text(const ApiJson& service) {
-  ApiJson summary = service;
-  summary["healthy"] = healthy_cell(service);
-  ApiJson ports = service["ports"];
-  for (ApiJson& port : ports) {
-    if (port["published"] == 0) port["published"] = "any";
-    if (port.value("host_ip", "").empty()) port["host_ip"] = nullptr;
+std::string service_text(const Reply<api::Service>& service) {
+  ApiJson cells = service.json;
+  cells["healthy"] = healthy_cell(service);
+  for (std::size_t i = 0; i < service.ports.size(); ++i) {
+    if (service.ports[i].published == 0) cells["ports"][i]["published"] = "any";
+    if (service.ports[i].host_ip.empty()) cells["ports"][i]["host_ip"] = nullptr;
   }
-  ApiJson backends = service["backends"];
-  for (ApiJson& backend : backends) {
-    ApiJson addresses = ApiJson::array();
-    for (const ApiJson& address : backend["addresses"]) addresses.push_back(address);
-    backend["addresses"] = std::move(addresses);
+  for (std::size_t i = 0; i < service.backends.size(); ++i) {
+    ApiJson& cell = cells["backends"][i]["addresses"] = nullptr;
+    for (const auto& [network, address] : service.backends[i].addresses) cell.push_back(address);
   }
-  return field_lines(summary, {"id", "healthy", "cluster_network", "endpoint_mode"}) +
-         titled_table("networks", service["networks"], {"name", "virtual_ip", "names"}) +
-         titled_table("ports", ports, {"published", "target", "protocol", "mode", "host_ip"}) +
-         titled_table("backends", backends,
+  return field_lines(cells, {"id", "healthy", "cluster_network", "endpoint_mode"}) +
+         titled_table("networks", cells["networks"], {"name", "virtual_ip", "names"}) +
+         titled_table("ports", cells["ports"],
+                      {"published", "target", "protocol", "mode", "host_ip"}) +
+         titled_table("backends", cells["backends"],
                       {"instance", "node", "state", "addresses", "gets_traffic"});
 }
 

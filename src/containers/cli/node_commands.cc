@@ -13,8 +13,6 @@
 namespace app {
 namespace {
 
-using core::HttpMethod;
-
 std::string node_target(const std::string& name) {
   return "/v1/nodes/" + escaped(name);
 }
@@ -29,7 +27,12 @@ CommandSpec node_ls_command() {
               "  clouduler node ls\n"
               "  # Print only the node names\n"
               "  clouduler node ls --json | jq -r '.nodes[].name'\n",
-          .run = shows(kContainerApi, {.target = "/v1/nodes"}, node_table)};
+          .run = shows(kContainerApi, "/v1/nodes", node_table)};
+}
+
+AdminTask inspect_node(AdminCall& call) {
+  CO_TRY(const auto node, co_await call.client.get<api::Node>(node_target(call.arguments.at(0))));
+  co_return call.show(node, admin_table(node.json));
 }
 
 CommandSpec node_inspect_command() {
@@ -40,47 +43,47 @@ CommandSpec node_inspect_command() {
           .examples =
               "  # Show the details of node a\n"
               "  clouduler node inspect a\n",
-          .run = [](const Invocation& invocation) {
-            return show_response(invocation, kContainerApi,
-                                 {.target = node_target(invocation.arguments.at(0))}, admin_table);
-          }};
+          .run = calls(kContainerApi, inspect_node)};
+}
+
+AdminTask send_node_change(AdminCall& call, api::NodeChange change, std::string done) {
+  const std::string& name = call.arguments.at(0);
+  CO_TRY(const auto node, co_await call.client.put<api::ChangedNode>(node_target(name), change));
+  co_return call.show(node, fmt::format("{} {}\n{}", name, done, warnings_text(node.warnings)));
 }
 
 /// A command that changes one thing of a node and says what it did.
-CommandSpec change_command(const std::string& verb, std::string summary, ApiJson body,
-                           std::string done, std::string examples) {
+CommandSpec change_command(const std::string& verb, std::string summary,
+                           const api::NodeChange& change, const std::string& done,
+                           std::string examples) {
   const std::string command = "node " + verb;
   return {.path = command,
           .summary = std::move(summary),
           .arguments = {"NAME"},
           .flags = api_flags(),
           .examples = std::move(examples),
-          .run = [body, done](const Invocation& invocation) {
-            const std::string name = invocation.arguments.at(0);
-            return show_response(
-                invocation, kContainerApi,
-                {.method = HttpMethod::put, .target = node_target(name), .body = body},
-                [&](const ApiJson& answer) {
-                  return fmt::format("{} {}\n{}", name, done, warnings_text(answer));
-                });
-          }};
+          .run = calls(kContainerApi, [change, done](AdminCall& call) {
+            return send_node_change(call, change, done);
+          })};
 }
 
 /// Of a list of all instances, keeps those that are on the node or move away from it, and the
 /// containers that are stopping on the node.
-ApiJson select_drained(const ApiJson& all, const std::string& node, const ApiJson& moving) {
-  ApiJson selected{{"instances", ApiJson::array()}, {"leaving", ApiJson::array()}};
-  for (ApiJson instance : all["instances"]) {
-    const bool is_there = instance["node"] == node && instance["desired"] != "completed";
-    if (is_there) instance["state"] = "draining";
-    if (is_there || std::find(moving.begin(), moving.end(), instance["id"]) != moving.end()) {
-      selected["instances"].push_back(std::move(instance));
-    }
+core::Result<void> select_drained(api::InstanceList& all, const std::string& node,
+                                  const api::Strings& moving) {
+  const auto is_there = [&node](const api::Instance& one) {
+    return one.node == node && one.desired != "completed";
+  };
+  std::erase_if(all.instances, [&](const api::Instance& one) {
+    return !is_there(one) && std::ranges::count(moving, one.id) == 0;
+  });
+  std::erase_if(all.leaving, [&node](const api::LeavingRun& run) { return run.node != node; });
+  for (api::Instance& instance : all.instances) {
+    if (!is_there(instance)) continue;
+    instance.state = "draining";
+    instance.verdict = api::Verdict{"progressing"};
   }
-  for (const ApiJson& run : all["leaving"]) {
-    if (run["node"] == node) selected["leaving"].push_back(run);
-  }
-  return selected;
+  return {};
 }
 
 AdminTask drain(AdminCall& call) {
@@ -89,19 +92,18 @@ AdminTask drain(AdminCall& call) {
   CO_TRY(const bool moves_volumes, call.flags.on("move-volumes"));
   // Before the drain, so that an instance can start again on its old data if a copy fails.
   if (moves_volumes) CO_TRY_VOID(co_await move_volumes_away(call, name));
-  const ApiJson body{{"availability", "drained"}};
-  CO_TRY(const ApiJson answer,
-         co_await call.client.change(HttpMethod::put, node_target(name), body));
-  if (!options.waits) co_return call.show(answer, name + " is draining\n" + warnings_text(answer));
-  tell("{}", warnings_text(answer));
-  InstanceWait wait;
-  wait.target = "/v1/instances";
-  wait.select = [name, moving = answer.value("moving", ApiJson::array())](const ApiJson& all) {
-    return core::Result<ApiJson>(select_drained(all, name, moving));
-  };
-  wait.deadline = options.deadline();
-  wait.timeout_message =
-      "--timeout expired before the node was empty; the drain continues in the background";
+  const api::NodeChange change{.availability = "drained"};
+  CO_TRY(const auto answer, co_await call.client.put<api::ChangedNode>(node_target(name), change));
+  const std::string warnings = warnings_text(answer.warnings);
+  if (!options.waits) co_return call.show(answer, name + " is draining\n" + warnings);
+  tell("{}", warnings);
+  const api::Strings moving = answer.drain.value_or(api::DrainForecast()).moving;
+  const InstanceWait wait{
+      .stack = "",
+      .deadline = options.deadline(),
+      .timeout_message =
+          "--timeout expired before the node was empty; the drain continues in the background",
+      .inspect = [&](AwaitedStack& all) { return select_drained(all.details.runs, name, moving); }};
   CO_TRY_VOID(co_await await_up(call.client, wait));
   CO_TRY_VOID(co_await await_stopped(call.client, wait));
   co_return call.show(answer, name + " is drained\n");
@@ -128,6 +130,13 @@ CommandSpec drain_command() {
               "the node again, run `clouduler node activate`."};
 }
 
+AdminTask remove_node(AdminCall& call) {
+  const std::string& name = call.arguments.at(0);
+  CO_TRY(const auto node, co_await call.client.remove<api::RemovedNode>(node_target(name)));
+  co_return call.show(node,
+                      name + " was removed from the cluster\n" + warnings_text(node.warnings));
+}
+
 CommandSpec node_rm_command() {
   return {.path = "node rm",
           .summary = "Permanently remove a node from the cluster",
@@ -138,17 +147,16 @@ CommandSpec node_rm_command() {
               "  clouduler node drain c --wait && clouduler node rm c\n"
               "  # Remove a node whose machine no longer exists\n"
               "  clouduler node rm d\n",
-          .run = [](const Invocation& invocation) {
-            const std::string name = invocation.arguments.at(0);
-            return show_response(invocation, kContainerApi,
-                                 {.method = HttpMethod::remove, .target = node_target(name)},
-                                 [&](const ApiJson& answer) {
-                                   return fmt::format(
-                                       "{} was removed from the cluster\n"
-                                       "{}",
-                                       name, warnings_text(answer));
-                                 });
-          }};
+          .run = calls(kContainerApi, remove_node)};
+}
+
+AdminTask confirm_down(AdminCall& call) {
+  const std::string& name = call.arguments.at(0);
+  const api::DownConfirmation request{call.flags.text("confirm")};
+  CO_TRY(const auto node, co_await call.client.post<api::ConfirmedNode>(
+                              node_target(name) + "/confirm-down", request));
+  co_return call.show(
+      node, "node " + name + " is confirmed down; its instances can now start elsewhere\n");
 }
 
 CommandSpec confirm_down_command() {
@@ -160,25 +168,17 @@ CommandSpec confirm_down_command() {
           .examples =
               "  # Confirm that node b is powered off\n"
               "  clouduler node confirm-down b --confirm b\n",
-          .run =
-              [](const Invocation& invocation) {
-                const std::string name = invocation.arguments.at(0);
-                const ApiJson body{{"confirm", invocation.flags.text("confirm")}};
-                return show_response(
-                    invocation, kContainerApi,
-                    {.method = HttpMethod::post,
-                     .target = node_target(name) + "/confirm-down",
-                     .body = body},
-                    [&](const ApiJson&) {
-                      return fmt::format(
-                          "node {} is confirmed down; its instances can now start elsewhere\n",
-                          name);
-                    });
-              },
+          .run = calls(kContainerApi, confirm_down),
           .details =
               "The cluster then starts the node's instances elsewhere without waiting. Check the "
               "machine first: if its containers are still running, two copies of a service will "
               "write to the same drive."};
+}
+
+AdminTask issue_join_token(AdminCall& call) {
+  const api::JoinTokenRequest request{call.flags.text("role"), call.flags.text("ttl")};
+  CO_TRY(const auto created, co_await call.client.post<api::NewJoinToken>("/v1/tokens", request));
+  co_return call.show(created, created.token + "\n");
 }
 
 CommandSpec token_command() {
@@ -194,14 +194,11 @@ CommandSpec token_command() {
               "  clouduler node token > token\n"
               "  # Create a token for a non-voting worker that expires in 10 minutes\n"
               "  clouduler node token --role learner --ttl 10m > token\n",
-          .run = [](const Invocation& invocation) {
-            const ApiJson body{{"role", invocation.flags.text("role")},
-                               {"ttl", invocation.flags.text("ttl")}};
-            return show_response(
-                invocation, kContainerApi,
-                {.method = HttpMethod::post, .target = "/v1/tokens", .body = body},
-                [](const ApiJson& answer) { return answer["token"].get<std::string>() + "\n"; });
-          }};
+          .run = calls(kContainerApi, issue_join_token)};
+}
+
+std::string join_token_table(const Reply<api::JoinTokenList>& list) {
+  return table_of(list.json["tokens"], {"id", "role", "expires_at", "expired"});
 }
 
 CommandSpec tokens_command() {
@@ -212,12 +209,13 @@ CommandSpec tokens_command() {
           .examples =
               "  # Show the ID, role and expiry time of each join token\n"
               "  clouduler node tokens\n",
-          .run = [](const Invocation& invocation) {
-            return show_response(
-                invocation, kContainerApi, {.target = "/v1/tokens"}, [](const ApiJson& answer) {
-                  return table_of(answer["tokens"], {"id", "role", "expires_at", "expired"});
-                });
-          }};
+          .run = shows(kContainerApi, "/v1/tokens", join_token_table)};
+}
+
+AdminTask revoke_join_token(AdminCall& call) {
+  const std::string target = "/v1/tokens/" + escaped(call.arguments.at(0));
+  CO_TRY(const auto revoked, co_await call.client.remove<api::RevokedJoinToken>(target));
+  co_return call.show(revoked, "the join token is revoked\n");
 }
 
 CommandSpec revoke_command() {
@@ -228,12 +226,14 @@ CommandSpec revoke_command() {
           .examples =
               "  # Revoke a token by the ID that `clouduler node tokens` shows\n"
               "  clouduler node revoke-token ID\n",
-          .run = [](const Invocation& invocation) {
-            const std::string target = "/v1/tokens/" + escaped(invocation.arguments.at(0));
-            return show_response(
-                invocation, kContainerApi, {.method = HttpMethod::remove, .target = target},
-                [](const ApiJson&) { return std::string("the join token is revoked\n"); });
-          }};
+          .run = calls(kContainerApi, revoke_join_token)};
+}
+
+AdminTask finalize_upgrade(AdminCall& call) {
+  CO_TRY(const auto cluster,
+         co_await call.client.post<api::Cluster>("/v1/cluster/finalize-upgrade"));
+  co_return call.show(cluster,
+                      fmt::format("the command log now uses format {}\n", cluster.format_level));
 }
 
 CommandSpec finalize_upgrade_command() {
@@ -244,18 +244,7 @@ CommandSpec finalize_upgrade_command() {
           .examples =
               "  # Finish an upgrade once every node runs the new release\n"
               "  clouduler node finalize-upgrade\n",
-          .run =
-              [](const Invocation& invocation) {
-                return show_response(invocation, kContainerApi,
-                                     {.method = HttpMethod::post,
-                                      .target = "/v1/cluster/finalize-upgrade",
-                                      .body = ApiJson::object()},
-                                     [](const ApiJson& answer) {
-                                       return fmt::format(
-                                           "the command log now uses format {}\n",
-                                           answer["format_level"].get<std::uint32_t>());
-                                     });
-              },
+          .run = calls(kContainerApi, finalize_upgrade),
           .details =
               "Earlier releases cannot read the new format, so you cannot downgrade a node "
               "afterwards."};
@@ -263,10 +252,10 @@ CommandSpec finalize_upgrade_command() {
 
 }  // namespace
 
-std::string node_table(const ApiJson& answer) {
-  return table_of(answer["nodes"], {"name", "role", "reachable", "availability", "fenced", "leader",
-                                    "instance_count", "last_probe", "problem"}) +
-         warnings_text(answer);
+std::string node_table(const Reply<api::NodeList>& list) {
+  return table_of(list.json["nodes"], {"name", "role", "reachable", "availability", "fenced",
+                                       "leader", "instance_count", "last_probe", "problem"}) +
+         warnings_text(list.warnings);
 }
 
 std::vector<CommandSpec> node_commands() {
@@ -278,19 +267,19 @@ std::vector<CommandSpec> node_commands() {
       node_inspect_command(),
       drain_command(),
       change_command("pause", "Stop placing new instances on a node, but keep its current ones",
-                     {{"availability", "paused"}}, "is paused and receives no new instances",
+                     {.availability = "paused"}, "is paused and receives no new instances",
                      "  # Keep new instances off node b\n"
                      "  clouduler node pause b\n"),
       change_command("activate", "Allow instances on a paused or drained node again",
-                     {{"availability", "active"}}, "is active and can receive instances",
+                     {.availability = "active"}, "is active and can receive instances",
                      "  # Return node b to service after maintenance\n"
                      "  clouduler node activate b\n"),
-      change_command("promote", "Make a node a voter", {{"role", "voter"}},
+      change_command("promote", "Make a node a voter", {.role = "voter"},
                      "will become a voter once it has caught up with the command log",
                      "  # Let node c vote in leader elections\n"
                      "  clouduler node promote c\n"),
       change_command("demote", "Make a voter a learner, which runs containers but does not vote",
-                     {{"role", "learner"}}, "is no longer a voter",
+                     {.role = "learner"}, "is no longer a voter",
                      "  # Make node c a non-voting worker\n"
                      "  clouduler node demote c\n"),
       node_rm_command(),

@@ -11,11 +11,8 @@
 namespace app {
 namespace {
 
+using container::parse_port_text;
 using container::PortRange;
-
-PortRange parse_port_cell(const ApiJson& port) {
-  return container::parse_port_text(port.get_ref<const std::string&>());
-}
 
 bool continues_range(const PortRange& range, const PortRange& next) {
   return next.address == range.address && next.protocol == range.protocol &&
@@ -25,34 +22,34 @@ bool continues_range(const PortRange& range, const PortRange& next) {
 
 }  // namespace
 
-bool lacks_host_ports(const ApiJson& instances) {
-  return std::ranges::any_of(instances, [](const ApiJson& instance) {
-    return std::ranges::any_of(json_field::list(instance, "ports"), [](const ApiJson& port) {
-      return parse_port_cell(port).published == 0;
+bool lacks_host_ports(const std::vector<api::Instance>& instances) {
+  return std::ranges::any_of(instances, [](const api::Instance& instance) {
+    return std::ranges::any_of(instance.ports, [](const std::string& port) {
+      return parse_port_text(port).published == 0;
     });
   });
 }
 
-void add_assigned_ports(const ApiJson& assigned, ApiJson& instances) {
-  for (ApiJson& instance : instances) {
-    for (ApiJson& port : instance["ports"]) {
-      PortRange range = parse_port_cell(port);
+void add_assigned_ports(const std::vector<api::AssignedPort>& assigned,
+                        std::vector<api::Instance>& instances) {
+  for (api::Instance& instance : instances) {
+    for (std::string& port : instance.ports) {
+      PortRange range = parse_port_text(port);
       const std::string target = fmt::format("{}/{}", range.target, range.protocol);
-      const auto found = std::ranges::find_if(assigned, [&](const ApiJson& one) {
-        return one["instance"] == instance["id"] && one["node"] == instance["node"] &&
-               one["target"] == target;
+      const auto found = std::ranges::find_if(assigned, [&](const api::AssignedPort& one) {
+        return one.instance == instance.id && one.node == instance.node && one.target == target;
       });
       if (range.published != 0 || found == assigned.end()) continue;
-      range.published = found->value("published", 0);
+      range.published = found->published;
       port = port_range_text(range);
     }
   }
 }
 
-ApiJson compact_ports(const ApiJson& ports) {
+api::Strings compact_ports(const api::Strings& ports) {
   std::vector<PortRange> ranges;
-  for (const ApiJson& port : ports) {
-    PortRange next = parse_port_cell(port);
+  for (const std::string& port : ports) {
+    PortRange next = parse_port_text(port);
     if (next.address.find(':') != std::string::npos) next.address = "[" + next.address + "]";
     if (!ranges.empty() && continues_range(ranges.back(), next)) {
       ranges.back().count += 1;
@@ -60,7 +57,7 @@ ApiJson compact_ports(const ApiJson& ports) {
       ranges.push_back(std::move(next));
     }
   }
-  ApiJson cells = ApiJson::array();
+  api::Strings cells;
   for (const PortRange& range : ranges) cells.push_back(port_range_text(range));
   return cells;
 }

@@ -104,8 +104,8 @@ AdminTask restore(AdminCall& call) {
   CO_TRY(auto steps, drivers::restore_steps(backup, {stacks.begin(), stacks.end()}));
   for (drivers::RestoreStep& step : steps) {
     if (!pulls || step.kind != drivers::RestoreStep::Kind::stack) continue;
-    step.body.erase("images");
-    step.body["resolve_images"] = true;  // A moved tag then counts as a difference.
+    step.deploy.images.clear();
+    step.deploy.resolve_images = true;  // A moved tag then counts as a difference.
   }
   drivers::ClusterRestorer restorer(call.client, adapters::text_patch,
                                     [](const std::string& line) { tell("{}\n", printable(line)); });
@@ -157,7 +157,7 @@ CommandSpec restore_command() {
           "Items that are not in the backup are left unchanged. The backup does not include "
           "cluster membership or the data of volumes. A stack whose volumes are missing is "
           "restored stopped. You can safely repeat an interrupted restore. See "
-          "docs/how-to/containers-backup.md."};
+          "docs/how-to/backup.md."};
 }
 
 }  // namespace app

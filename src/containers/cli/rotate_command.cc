@@ -12,18 +12,15 @@ namespace {
 constexpr const char* kRotateCommand = "node rotate-keys";
 constexpr core::Time kLook = std::chrono::milliseconds(250);
 
-std::string progress_of(const ApiJson& rotation) {
-  return fmt::format("key rotation step {} of 3 is waiting for {}", rotation.value("step", 0),
-                     fmt::join(rotation.value("waits_for", std::vector<std::string>()), ", "));
-}
-
 AdminTask rotate(AdminCall& call) {
   CO_TRY(const WaitOptions wait, wait_options(call.flags));
   const auto until = wait.deadline();
-  CO_TRY(ApiJson cluster, co_await call.client.post("/v1/cluster/rotate-keys", nullptr));
+  CO_TRY(auto cluster, co_await call.client.post<api::Cluster>("/v1/cluster/rotate-keys"));
   if (!wait.waits) co_return call.show(cluster, "the key rotation has started\n");
-  while (cluster["key_rotation"].is_object()) {
-    const std::string progress = progress_of(cluster["key_rotation"]);
+  while (cluster.key_rotation) {
+    const std::string progress =
+        fmt::format("key rotation step {} of 3 is waiting for {}", cluster.key_rotation->step,
+                    fmt::join(cluster.key_rotation->waits_for, ", "));
     if (std::chrono::steady_clock::now() >= until) {
       co_return complain(kRotateCommand,
                          progress +
@@ -33,7 +30,7 @@ AdminTask rotate(AdminCall& call) {
     }
     call.progress(progress);
     co_await pause_for(kLook);
-    CO_TRY(cluster, co_await call.client.get("/v1/cluster"));
+    CO_TRY(cluster, co_await call.client.get<api::Cluster>("/v1/cluster"));
   }
   co_return call.show(cluster, "all nodes use the new keys and no longer trust the old CA\n");
 }

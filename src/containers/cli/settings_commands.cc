@@ -1,16 +1,29 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <string_view>
 #include <utility>
 
 #include "base/cli/client/admin_table.h"
 #include "containers/cli/commands.h"
+#include "containers/model/api/settings.h"
 
 namespace app {
+
+/// The part of the response to a change that is the same for every group of settings.
+struct SettingsRemarks {
+  core::Defaulted<api::Strings> notes{};
+  core::Defaulted<api::Strings> warnings{};
+};
+
 namespace {
 
+constexpr std::array<std::string_view, 4> kSettingGroups{"failover", "volumes", "network",
+                                                         "volume_backups"};
+
 /// Those of one group, as `settings set` takes them.
-std::string group_text(const std::string& group, const ApiJson& settings) {
+std::string group_text(std::string_view group, const ApiJson& settings) {
   std::string text;
   for (const auto& [name, value] : settings.items()) {
     // The only number in the failover group is its version, which is not a setting.
@@ -21,26 +34,20 @@ std::string group_text(const std::string& group, const ApiJson& settings) {
   return text;
 }
 
-std::string settings_text(const ApiJson& answer) {
-  const ApiJson network = answer.value("network", ApiJson::object());  // Earlier releases: none.
-  return group_text("failover", answer) + group_text("volumes", answer["volumes"]) +
-         group_text("network", network) +
-         group_text("volume_backups", answer.value("volume_backups", ApiJson::object())) +
-         warnings_text(answer) + warnings_text(network);
-}
-
-std::string notes_text(const ApiJson& response) {
-  std::string text;
-  for (const ApiJson& note : response.value("notes", ApiJson::array())) {
-    text += "note: " + note.get<std::string>() + "\n";
+/// Prints the document, which also has the settings of a newer release.
+std::string settings_text(const Reply<api::Settings>& settings) {
+  std::string text = group_text(kSettingGroups[0], settings.json);
+  for (const std::string_view group : kSettingGroups) {
+    if (settings.json.contains(group)) text += group_text(group, settings.json[group]);
   }
-  return text;
+  text += warnings_text(settings.warnings);
+  return settings.network ? text + warnings_text(settings.network->warnings) : text;
 }
 
 /// What the API takes in one change.
 struct Change {
   std::string group;
-  ApiJson body = ApiJson::object();
+  core::Members<std::string> values;
 };
 
 /// `failover.node_timeout=20s` ..., or one setting as `failover.node_timeout 20s`.
@@ -53,8 +60,7 @@ core::Result<Change> change_of(std::vector<std::string> words) {
     const std::size_t dot = word.find('.');
     const std::size_t equals = word.find('=');
     const std::string group = word.substr(0, dot);
-    const bool is_group = group == "failover" || group == "volumes" || group == "network" ||
-                          group == "volume_backups";
+    const bool is_group = std::ranges::count(kSettingGroups, group) > 0;
     if (!is_group || equals == std::string::npos) {
       return core::fail(
           core::Errc::invalid,
@@ -74,10 +80,10 @@ core::Result<Change> change_of(std::vector<std::string> words) {
     }
     change.group = group;
     const std::string name = word.substr(dot + 1, equals - dot - 1);
-    if (change.body.contains(name)) {
+    if (std::ranges::any_of(change.values, [&](const auto& one) { return one.first == name; })) {
       return core::fail(core::Errc::invalid, word + ": the setting is specified more than once");
     }
-    change.body[name] = word.substr(equals + 1);
+    change.values.emplace_back(name, word.substr(equals + 1));
   }
   return change;
 }
@@ -90,7 +96,16 @@ CommandSpec get_command() {
           .examples =
               "  # Show all settings\n"
               "  clouduler settings get\n",
-          .run = shows(kContainerApi, {.target = "/v1/settings"}, settings_text)};
+          .run = shows(kContainerApi, "/v1/settings", settings_text)};
+}
+
+AdminTask change_settings(AdminCall& call) {
+  CO_TRY(const Change change, change_of(call.arguments));
+  CO_TRY(const auto reply,
+         co_await call.client.put<SettingsRemarks>("/v1/settings/" + change.group, change.values));
+  std::string text = group_text(change.group, reply.json);
+  for (const std::string& note : reply.notes) text += "note: " + note + "\n";
+  co_return call.show(reply, text + warnings_text(reply.warnings));
 }
 
 CommandSpec set_command() {
@@ -105,19 +120,7 @@ CommandSpec set_command() {
               "  clouduler settings set volumes.default_drive=shared\n"
               "  # Turn on the cluster network after an upgrade, and publish ports on every node\n"
               "  clouduler settings set network.enabled=true network.port_mode=ingress\n",
-          .run =
-              [](const Invocation& invocation) {
-                const auto change = change_of(invocation.arguments);
-                if (!change) return complain("settings set", change.error());
-                return show_response(invocation, kContainerApi,
-                                     {.method = core::HttpMethod::put,
-                                      .target = "/v1/settings/" + change->group,
-                                      .body = change->body},
-                                     [&](const ApiJson& answer) {
-                                       return group_text(change->group, answer) +
-                                              notes_text(answer) + warnings_text(answer);
-                                     });
-              },
+          .run = calls(kContainerApi, change_settings),
           .details =
               "Each SETTING is NAME=VALUE; a single one may also be given as NAME VALUE. "
               "The failover settings must satisfy probe_interval < fence_timeout < node_timeout, "

@@ -1,8 +1,6 @@
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <chrono>
-#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -17,17 +15,17 @@
 #include "containers/cli/images/deploy_images.h"
 #include "containers/cli/port_cells.h"
 #include "containers/cli/releases/deploy_binds.h"
-#include "containers/cli/releases/deploy_ports.h"
 #include "containers/cli/releases/dry_run_text.h"
 #include "containers/cli/releases/release_wait.h"
 #include "containers/cli/releases/volume_choices.h"
+#include "containers/model/api/cluster.h"
+#include "containers/model/api/operations.h"
+#include "containers/model/api/stacks.h"
 #include "containers/model/state/features.h"
 #include "containers/service/api/deploy_request.h"
 
 namespace app {
 namespace {
-
-using core::HttpMethod;
 
 using Clock = std::chrono::steady_clock;
 
@@ -47,30 +45,27 @@ void say(const std::string& text) {
 struct DeployWish {
   AdminOptions wish;
   std::string name;
-  ApiJson body;
+  api::Deploy body;
   std::set<std::string> told;  // What was said against the file before it was sent.
   WaitOptions wait;
   std::optional<DeployImages> images;
   DeployBinds binds;
-  bool is_dry_run = false;
 };
 
 /// Sends the stack, and repeats the request while nodes are pulling its images.
-ports::Task<core::Result<ApiJson>> submit(AdminClient& client, DeployWish deploying,
-                                          Clock::time_point deadline) {
+ports::Task<core::Result<Reply<api::DeployResult>>> submit(AdminClient& client,
+                                                           DeployWish deploying,
+                                                           Clock::time_point deadline) {
   const auto say_once = [&deploying](const std::string& line) {
     if (deploying.told.insert(line).second) say(line + "\n");
   };
-  for (deploying.body["pull_wait"] = kFirstPullWait;; deploying.body["pull_wait"] = kPullWait) {
-    CO_TRY(ApiJson answer,
-           co_await client.change(HttpMethod::put, stack_target(deploying.name), deploying.body));
-    for (const std::string& warning : answer.value("warnings", std::vector<std::string>())) {
-      say_once(warning);
-    }
-    if (!answer.contains("pulling")) co_return answer;
-    for (const ApiJson& pull : answer["pulling"]) {
-      say_once(
-          fmt::format("node {} is pulling {}", pull.value("node", ""), pull.value("image", "")));
+  for (deploying.body.pull_wait = kFirstPullWait;; deploying.body.pull_wait = kPullWait) {
+    CO_TRY(auto answer,
+           co_await client.put<api::DeployResult>(stack_target(deploying.name), deploying.body));
+    for (const std::string& warning : answer.warnings) say_once(warning);
+    if (answer.pulling.empty()) co_return answer;
+    for (const api::Pull& pull : answer.pulling) {
+      say_once(fmt::format("node {} is pulling {}", pull.node, pull.image));
     }
     if (Clock::now() >= deadline) {
       co_return core::fail(core::Errc::unavailable,
@@ -80,91 +75,73 @@ ports::Task<core::Result<ApiJson>> submit(AdminClient& client, DeployWish deploy
   }
 }
 
-InstanceWait wait_for_stack(const std::string& name, const ApiJson& accepted,
-                            Clock::time_point deadline) {
-  const std::uint64_t version = json_field::number(accepted, "version");
-  // A deploy can restart instances and update binds without creating a version.
-  const std::uint64_t index = json_field::number(accepted, "applied_index");
-  const auto select = [version, index](const ApiJson& stack) -> core::Result<ApiJson> {
-    if (stack.value("version", version) >= version &&
-        stack.value("applied_index", index) >= index) {
-      return stack;
-    }
-    return core::fail(core::Errc::unavailable, "the node has not applied this deploy yet");
-  };
-  return {.target = stack_target(name),
-          .select = select,
-          .deadline = deadline,
-          .timeout_message =
-              "--timeout expired before the stack was up; the deploy continues in the background",
-          .version = version,
-          .is_release = true};
-}
-
 AdminTask run_dry_deploy(AdminCall& call, DeployWish deploying) {
-  deploying.body["dry_run"] = true;
   const std::string target = stack_target(deploying.name);
-  CO_TRY(const ApiJson answer,
-         co_await call.client.change(HttpMethod::put, target, deploying.body));
-  for (const std::string& warning : answer.value("warnings", std::vector<std::string>())) {
+  CO_TRY(const auto answer, co_await call.client.put<api::DeployResult>(target, deploying.body));
+  for (const std::string& warning : answer.warnings) {
     if (!deploying.told.contains(warning)) say(warning + "\n");
   }
   deploying.binds.print_choices(answer);
-  const int status = show_with_survival(call, answer, dry_run_text(answer));
-  co_return answer.value("refusal", ApiJson()).is_string() ? kUsage : status;
+  const int status =
+      show_with_survival(call, answer.json, answer.forecast.survival, dry_run_text(answer));
+  co_return answer.refusal ? kUsage : status;
 }
 
-/// Reports a deploy whose instances are up and whose binds are current. Each further condition for
-/// "is up" is checked here, before the verdict is printed.
-AdminTask conclude_deploy(AdminCall& call, ApiJson stack) {
-  print_release_warnings(stack);
-  CO_TRY_VOID(co_await await_open_ports(call.client, json_field::text(stack, "name")));
+/// Reports a deploy whose instances are up and whose binds are current.
+AdminTask conclude_deploy(AdminCall& call, AwaitedStack stack) {
+  print_release_warnings(stack.details.warnings);
   const DeploySummary summary = summarize_deploy(stack);
   say(summary.notes);
   // The nodes have now reported the volumes of the images. Earlier releases lack the route.
   const auto survival =
-      co_await call.client.get(stack_target(json_field::text(stack, "name")) + "/survival");
-  if (survival) stack["survival"] = *survival;
-  co_return show_with_survival(call, stack, summary.verdict);
+      co_await call.client.get<api::Survival>(stack_target(stack.summary.name) + "/survival");
+  if (!survival) co_return call.show(stack, summary.verdict);
+  stack.json["survival"] = survival->json;
+  co_return show_with_survival(call, stack.json, *survival, summary.verdict);
 }
 
 AdminTask run_deploy(AdminCall& call, DeployWish deploying) {
-  CO_TRY(deploying.body, co_await provide_images(call.client, *deploying.images, deploying.body,
-                                                 deploying.is_dry_run));
-  if (deploying.is_dry_run) co_return co_await run_dry_deploy(call, deploying);
+  CO_TRY(deploying.body,
+         co_await provide_images(call.client, *deploying.images, std::move(deploying.body)));
+  if (deploying.body.dry_run) co_return co_await run_dry_deploy(call, deploying);
   const Clock::time_point deadline = deploying.wait.deadline();
-  CO_TRY(const ApiJson accepted, co_await submit(call.client, deploying, deadline));
-  print_volume_changes(accepted);
-  if (accepted.value("stopped", false)) {
+  CO_TRY(const auto accepted, co_await submit(call.client, deploying, deadline));
+  print_volume_changes(accepted.outcomes);
+  if (accepted.stopped == true) {
     deploying.binds.print_choices(accepted);
-    co_return show_with_survival(call, accepted,
+    co_return show_with_survival(call, accepted.json, accepted.forecast.survival,
                                  fmt::format("{0} is deployed and stays stopped; run `clouduler "
                                              "stack start {0}` to start it\n",
                                              deploying.name));
   }
-  InstanceWait wait = wait_for_stack(deploying.name, accepted, deadline);
+  // A deploy can restart instances and update binds without creating a version.
+  const std::uint64_t version = accepted.version.value_or(0);
+  InstanceWait wait =
+      wait_for_change(deploying.name, accepted.applied_index.value_or(version), deadline);
+  wait.version = version;
+  wait.timeout_message =
+      "--timeout expired before the stack was up; the deploy continues in the background";
   if (!deploying.wait.waits) {
     if (deploying.binds.has_large_source()) {
       CO_TRY_VOID(co_await deploying.binds.await(call, wait, false));
     }
     deploying.binds.print_choices(accepted);
-    co_return show_with_survival(call, accepted, deploying.name + " is deployed\n");
+    co_return show_with_survival(call, accepted.json, accepted.forecast.survival,
+                                 deploying.name + " is deployed\n");
   }
   const auto up = co_await deploying.binds.await(call, wait, true);
   // The files that a volume has kept may be the reason why an instance fails.
-  core::Result<ApiJson> stack = up;
-  if (!up) stack = co_await call.client.get(wait.target);
-  const auto updated = deploying.binds.print_results(accepted, stack.value_or(ApiJson::object()));
-  if (!up && up.error().code == core::Errc::conflict) {
-    co_await print_taken_ports(call.client, deploying.name);
-  }
+  core::Result<AwaitedStack> stack = up;
+  if (!up) stack = co_await call.client.get<api::WholeStack>(stack_target(deploying.name));
+  const auto updated =
+      deploying.binds.print_results(accepted, stack.value_or(AwaitedStack{}).details);
   CO_TRY_VOID(up);
   CO_TRY_VOID(updated);
   co_return co_await conclude_deploy(call, std::move(*stack));
 }
 
 /// The body of the deployment. Complains about what the compose file gets wrong, all of it at once.
-core::Result<ApiJson> read_stack(const ComposeProject& project, std::set<std::string>& told) {
+core::Result<api::Deploy> read_stack(const ComposeProject& project, std::set<std::string>& told) {
   const auto& parsed = project.parsed;
   for (const auto& message : parsed.messages) {
     // The node decides which network the stack uses, and returns the warnings that apply to it.
@@ -175,26 +152,34 @@ core::Result<ApiJson> read_stack(const ComposeProject& project, std::set<std::st
   if (parsed.has_errors()) {
     return core::fail(core::Errc::invalid, project.file + " has errors and cannot be deployed");
   }
-  std::map<std::string, ApiJson> files;
-  for (const auto& [path, file] : project.files.uploads()) files[path] = drivers::file_json(file);
+  api::Deploy body{.compose = project.text, .merged_by_default = project.is_merged_by_default};
+  for (const auto& [path, file] : project.files.uploads())
+    body.files[path] = drivers::deploy_file(file);
   for (const std::string& line : project.files.listing()) say("uploading " + line + "\n");
-  container::Texts variables = parsed.variables;
-  variables.insert(parsed.secret_variables.begin(), parsed.secret_variables.end());
-  return ApiJson{{"compose", project.text}, {"variables", variables}, {"files", std::move(files)}};
+  body.variables.insert(parsed.variables.begin(), parsed.variables.end());
+  body.variables.insert(parsed.secret_variables.begin(), parsed.secret_variables.end());
+  return body;
 }
 
-ports::Task<int> fetch_json(ports::asio::any_io_executor executor, Endpoints nodes,
-                            std::string target, core::Result<ApiJson>& response) {
+template <class Response>
+ports::Task<int> fetch_into(ports::asio::any_io_executor executor, Endpoints nodes,
+                            std::string target, core::Result<Reply<Response>>& response) {
   AdminClient client(http_channel(std::move(executor), std::move(nodes)), kContainerApi.name);
-  response = co_await client.get(target);
+  response = co_await client.get<Response>(target);
   co_return kDone;
 }
 
+/// Blocks, because the compose parser calls it.
+template <class Response>
+core::Result<Reply<Response>> fetch_blocking(const Endpoints& nodes, const std::string& target) {
+  core::Result<Reply<Response>> response;
+  run_client([&](auto executor) { return fetch_into(executor, nodes, target, response); });
+  return response;
+}
+
 core::Result<std::uint32_t> read_format_level(const Endpoints& nodes) {
-  core::Result<ApiJson> response;
-  run_client([&](auto executor) { return fetch_json(executor, nodes, "/v1/cluster", response); });
-  if (!response) return tl::unexpected(response.error());
-  return static_cast<std::uint32_t>(json_field::number(*response, "format_level"));
+  TRY(const auto cluster, fetch_blocking<api::Cluster>(nodes, "/v1/cluster"));
+  return cluster.format_level;
 }
 
 /// An earlier release would ignore a streamed source, and start with an empty volume.
@@ -204,31 +189,29 @@ core::Result<bool> accepts_large_sources(const Endpoints& nodes) {
 }
 
 /// Checks the format level here, because a node of an earlier release ignores the field.
-core::Result<void> add_mode(const Flags& flags, const Endpoints& nodes, std::string name,
-                            const cluster::Feature& feature, ApiJson& body) {
-  if (!flags.is_set(name)) return {};
+core::Result<std::optional<bool>> mode_flag(const Flags& flags, const Endpoints& nodes,
+                                            const std::string& name,
+                                            const cluster::Feature& feature) {
+  if (!flags.is_set(name)) return std::nullopt;
   TRY(const bool is_on, flags.on(name));
-  const std::string flag = "--" + name;
-  std::ranges::replace(name, '-', '_');
-  body[name] = is_on;
-  if (!is_on) return {};
+  if (!is_on) return false;
   TRY(const std::uint32_t level, read_format_level(nodes));
-  return feature.named(flag).require(level);
+  const std::string flag = "--" + name;
+  TRY_VOID(feature.named(flag).require(level));
+  return true;
 }
 
 core::Result<DeployedStack> read_deployed_stack(const Endpoints& nodes, const std::string& name) {
-  core::Result<ApiJson> response;
-  run_client(
-      [&](auto executor) { return fetch_json(executor, nodes, stack_target(name), response); });
-  if (!response) return tl::unexpected(response.error());
+  TRY(const auto response, fetch_blocking<api::WholeStack>(nodes, stack_target(name)));
   using Names = std::set<std::string>;
+  const api::StackDetails& details = response.details;
+  const Names variables(details.variables.begin(), details.variables.end());
   DeployedStack stack;
-  stack.source = response->value("compose", "");
-  stack.has_merged =
-      container::compose::settings_in_use(response->value("variables", Names())).has_override_files;
-  const ApiJson files = response->value("files", ApiJson());
-  stack.are_files_listed = files.is_array();
-  stack.files = files.is_array() ? files.get<Names>() : files_named_in(stack.source);
+  stack.source = details.compose;
+  stack.has_merged = container::compose::settings_in_use(variables).has_override_files;
+  stack.are_files_listed = details.files.has_value();
+  stack.files = details.files ? Names(details.files->begin(), details.files->end())
+                              : files_named_in(stack.source);
   return stack;
 }
 
@@ -238,7 +221,7 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOp
   deploying.wish = api;
   TRY(deploying.wait, wait_options(flags));
   deploying.name = invocation.arguments.at(0);
-  TRY(deploying.is_dry_run, flags.on("dry-run"));
+  TRY(const bool is_dry_run, flags.on("dry-run"));
   TRY(ComposeOptions options, compose_options(flags));
   TRY(options.allows_outside, flags.on("allow-outside"));
   std::optional<core::Result<DeployedStack>> deployed;
@@ -260,14 +243,15 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOp
   }
   say(project.notice);
   TRY(deploying.body, read_stack(project, deploying.told));
-  deploying.body.update(volume_choice_fields(flags));
-  TRY_VOID(add_mode(flags, api.nodes, "compose-defaults", container::feature::kComposeParity,
-                    deploying.body));
-  TRY_VOID(add_mode(flags, api.nodes, "failover-defaults", container::feature::kFailoverGroups,
-                    deploying.body));
-  TRY_VOID(add_force(flags, deploying.body));
-  TRY_VOID(add_project_owner(flags, project.file, deploying.body));
-  if (project.is_merged_by_default) deploying.body["merged_by_default"] = true;
+  api::Deploy& body = deploying.body;
+  body.dry_run = is_dry_run;
+  body.choices = volume_choices(flags);
+  TRY(body.compose_defaults,
+      mode_flag(flags, api.nodes, "compose-defaults", container::feature::kComposeParity));
+  TRY(body.failover_defaults,
+      mode_flag(flags, api.nodes, "failover-defaults", container::feature::kFailoverGroups));
+  TRY(body.force, flags.on("force"));
+  TRY_VOID(add_project_owner(flags, project.file, body));
   deploying.binds =
       DeployBinds(deploying.name, flags, project.parsed.spec, project.files.streamed());
   deploying.images = DeployImages{.stack = deploying.name,
@@ -308,19 +292,19 @@ CommandSpec stack_ls_command() {
           .examples =
               "  # List all stacks\n"
               "  clouduler stack ls\n",
-          .run = shows(kContainerApi, {.target = "/v1/stacks"}, stack_table)};
+          .run = shows(kContainerApi, "/v1/stacks", stack_table)};
 }
 
 AdminTask list_stack_instances(AdminCall& call) {
   const std::string target = stack_target(call.arguments.at(0));
-  CO_TRY(const ApiJson stack, co_await call.client.get(target));
-  ApiJson shown = stack;
-  if (!call.json && lacks_host_ports(shown["instances"])) {
+  CO_TRY(auto stack, co_await call.client.get<api::WholeStack>(target));
+  std::vector<api::Instance>& instances = stack.details.runs.instances;
+  if (!call.json && lacks_host_ports(instances)) {
     // Earlier releases lack the route.
-    const auto ports = co_await call.client.get(target + "/ports");
-    if (ports) add_assigned_ports(json_field::list(*ports, "assigned"), shown["instances"]);
+    const auto ports = co_await call.client.get<api::StackPorts>(target + "/ports");
+    if (ports) add_assigned_ports(ports->assigned, instances);
   }
-  co_return call.show(stack, instance_table(shown));
+  co_return call.show(stack, instance_table(stack.details.runs));
 }
 
 CommandSpec ps_command() {
@@ -337,22 +321,19 @@ CommandSpec ps_command() {
 AdminTask remove_stack(AdminCall& call) {
   CO_TRY(const WaitOptions options, wait_options(call.flags));
   const std::string& name = call.arguments.at(0);
-  CO_TRY(const ApiJson answer,
-         co_await call.client.change(HttpMethod::remove, stack_target(name), nullptr));
-  say(warnings_text(answer));
+  CO_TRY(const auto answer, co_await call.client.remove<api::StackRemoved>(stack_target(name)));
+  say(warnings_text(answer.warnings));
   if (options.waits) {
-    InstanceWait wait;
-    wait.target = "/v1/instances?stack=" + escaped(name);
-    wait.select = [](const ApiJson& all) -> core::Result<ApiJson> {
-      if (all["instances"].empty()) return all;
-      return core::fail(core::Errc::unavailable, "the node still lists instances of the stack");
-    };
-    wait.deadline = options.deadline();
-    wait.timeout_message =
-        "the stack is removed, but --timeout expired before its containers stopped";
+    InstanceWait wait{
+        .stack = name,
+        .deadline = options.deadline(),
+        .timeout_message =
+            "the stack is removed, but --timeout expired before its containers stopped",
+        .is_removed = true};
     CO_TRY_VOID(co_await await_stopped(call.client, std::move(wait)));
-  } else if (const int stopping = answer.value("stopping", 0); stopping > 0) {
-    tell("containers still stopping: {} (--wait returns when they have stopped)\n", stopping);
+  } else if (answer.stopping > 0) {
+    tell("containers still stopping: {} (--wait returns when they have stopped)\n",
+         answer.stopping);
   }
   co_return call.show(answer, name + " is removed\n");
 }
@@ -397,9 +378,14 @@ int deploy_stack(const Invocation& invocation, const AdminOptions& api) {
                    [&](AdminCall& call) { return run_deploy(call, *deploying); });
 }
 
-std::string stack_table(const ApiJson& answer) {
-  return table_of(answer["stacks"], {"name", "service_count", "instance_count", "up", "deployed_at",
-                                     "stopped", "compose_defaults", "failover_defaults"});
+std::string stack_table(const Reply<api::StackList>& list) {
+  ApiJson rows = list.json["stacks"];
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (const auto& verdict = list.stacks[i].summary.verdict)
+      rows[i]["state"] = verdict->state.text;
+  }
+  return table_of(rows, {"name", "service_count", "instance_count", "up", "deployed_at", "stopped",
+                         "compose_defaults", "failover_defaults", "state"});
 }
 
 std::vector<CommandSpec> stack_commands() {

@@ -17,32 +17,31 @@ constexpr std::uint64_t kMaxListedEvents = 1'000;  // The cluster keeps no more.
 constexpr std::chrono::milliseconds kEventPollInterval(500);
 
 AdminTask show_cluster_status(AdminCall& call) {
-  CO_TRY(ApiJson status, co_await call.client.get("/v1/cluster"));
-  CO_TRY(const ApiJson nodes, co_await call.client.get("/v1/nodes"));
-  CO_TRY(const ApiJson stacks, co_await call.client.get("/v1/stacks"));
+  CO_TRY(const auto cluster, co_await call.client.get<api::Cluster>("/v1/cluster"));
+  CO_TRY(const auto nodes, co_await call.client.get<api::NodeList>("/v1/nodes"));
+  CO_TRY(const auto stacks, co_await call.client.get<api::StackList>("/v1/stacks"));
+  ApiJson status = cluster.json;
   status["leader"] = nullptr;
   status["quorum"] = false;
-  for (const ApiJson& node : json_field::list(nodes, "nodes")) {
-    if (json_field::flag(node, "leader")) status["leader"] = json_field::text(node, "name");
-    // Only the responding node has this field.
-    if (json_field::flag(node, "quorum")) status["quorum"] = true;
+  for (const api::Node& node : nodes.nodes) {
+    if (node.leader) status["leader"] = node.name;
+    if (node.quorum.value_or(false)) status["quorum"] = true;
   }
-  std::string text = admin_table(status) + "\n";
-  status["nodes"] = json_field::list(nodes, "nodes");
-  status["warnings"] = json_field::list(nodes, "warnings");
-  status["stacks"] = json_field::list(stacks, "stacks");
-  text += node_table(status);
-  if (!status["stacks"].empty()) text += "\n" + stack_table(status);
+  std::string text = admin_table(status) + "\n" + node_table(nodes);
+  status["nodes"] = nodes.json["nodes"];
+  status["warnings"] = nodes.warnings;
+  status["stacks"] = stacks.json["stacks"];
+  if (!stacks.stacks.empty()) text += "\n" + stack_table(stacks);
   co_return call.show(status, text);
 }
 
-std::string event_lines(const ApiJson& response, bool is_json) {
+std::string event_lines(const Reply<api::EventList>& page, bool is_json) {
   std::string lines;
-  for (const ApiJson& event : json_field::list(response, "events")) {
-    lines += is_json ? event.dump()
-                     : printable_line(fmt::format("{}  {}  {}", json_field::text(event, "at"),
-                                                  json_field::text(event, "what"),
-                                                  json_field::text(event, "text")));
+  for (std::size_t i = 0; i < page.events.size(); ++i) {
+    const api::Event& event = page.events[i];
+    lines += is_json ? page.json["events"][i].dump()
+                     : printable_line(fmt::format("{}  {}  {}", event.at.value_or(""), event.what,
+                                                  event.text));
     lines += '\n';
   }
   return lines;
@@ -53,19 +52,18 @@ AdminTask show_events(AdminCall& call) {
   CO_TRY(const bool follows, call.flags.on("follow"));
   // Even with --tail 0, the newest event is needed as the position to follow from.
   std::string target = fmt::format("/v1/events?limit={}", std::max<std::uint64_t>(tail, 1));
-  CO_TRY(ApiJson page, co_await call.client.get(target));
+  CO_TRY(auto page, co_await call.client.get<api::EventList>(target));
   std::uint64_t last = 0;
   for (bool is_shown = tail > 0;; is_shown = true) {
     const auto printed = print(is_shown ? event_lines(page, call.json) : std::string());
     if (!printed || !follows) co_return finish(call.command, printed);
-    const ApiJson events = json_field::list(page, "events");
-    if (!events.empty()) last = json_field::number(events.back(), "index");
+    if (!page.events.empty()) last = page.events.back().index;
     co_await pause_for(kEventPollInterval);
     target = fmt::format("/v1/events?after={}&limit={}", last, kMaxListedEvents);
-    const auto next = co_await call.client.get(target);
+    const auto next = co_await call.client.get<api::EventList>(target);
     if (!next && next.error().status / 100 == 4) co_return tl::unexpected(next.error());
     if (!next) call.progress(next.error().context + "; retrying");
-    page = next.value_or(ApiJson());
+    page = next.value_or(Reply<api::EventList>());
   }
 }
 
@@ -77,27 +75,18 @@ AdminTask show_service_instances(AdminCall& call) {
                          fmt::format("invalid service '{}': use STACK.SERVICE", id));
   }
   const std::string target = "/v1/stacks/" + escaped(id.substr(0, dot));
-  CO_TRY(const ApiJson stack, co_await call.client.get(target));
-  const ApiJson services = json_field::list(stack, "services");
-  const auto is_named = [&](const ApiJson& service) {
-    return json_field::text(service, "name") == id.substr(dot + 1);
-  };
-  if (std::none_of(services.begin(), services.end(), is_named)) {
+  CO_TRY(auto stack, co_await call.client.get<api::WholeStack>(target));
+  if (std::ranges::count(stack.details.services, id.substr(dot + 1), &api::StackService::name) ==
+      0) {
     co_return core::fail(core::Errc::not_found,
                          fmt::format("there is no service '{}'; see `clouduler service ls`", id));
   }
   const InstanceFilter is_selected = instances_of_service(id);
-  ApiJson selected;
-  const auto select = [&](const char* list, const char* key) {
-    selected[list] = ApiJson::array();
-    for (const ApiJson& row : json_field::list(stack, list)) {
-      if (is_selected(json_field::text(row, key))) selected[list].push_back(row);
-    }
-  };
-  select("instances", "id");
-  select("leaving", "id");
-  select("volumes", "instance");
-  co_return call.show(selected, instance_table);
+  api::InstanceList& list = stack.details.runs;
+  std::erase_if(list.instances, [&](const auto& one) { return !is_selected(one.id); });
+  std::erase_if(list.leaving, [&](const auto& one) { return !is_selected(one.id); });
+  std::erase_if(list.volumes, [&](const auto& one) { return !is_selected(one.instance); });
+  co_return call.show(core::json_of(list), instance_table(list));
 }
 
 }  // namespace

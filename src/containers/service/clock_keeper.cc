@@ -2,10 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
-#include "base/core/encoding/codec.h"
+#include "containers/model/health/problem_kinds.h"
 
 namespace drivers {
 namespace {
@@ -24,16 +25,12 @@ ClockKeeper::ClockKeeper(ports::Timers& timers, NodeRequests& requests, core::No
       self_(self),
       view_(std::move(view)),
       clock_({.self = self, .tolerance_ms = kClockToleranceMs}, read()) {
-  requests_.handle(NodeRequest::clock,
-                   [this](core::NodeId, const std::string&) { return respond(); });
-}
-
-ports::Task<core::Result<std::string>> ClockKeeper::respond() {
-  co_return core::encoded(clock_.report_ms(read()));
+  requests_.handle<ClockRequest>(
+      [this](core::NodeId, ClockRequest) { return clock_.report_ms(read()); });
 }
 
 ports::Task<void> ClockKeeper::run() {
-  for (std::string logged;;) {
+  for (std::vector<std::string> logged;;) {
     co_await timers_.sleep_until(timers_.now() + kClockPollInterval);
     const container::StatePtr view = view_();
     std::erase_if(reports_.rows, [&view](const auto& report) {
@@ -44,18 +41,15 @@ ports::Task<void> ClockKeeper::run() {
     for (const auto& [id, row] : view->nodes) {
       if (id != self_ && row.is_reachable) co_await ask(id);
     }
-    const std::string problem = warning();
-    if (!problem.empty() && problem != logged) log_warning(problem);
-    logged = problem;
+    std::vector<std::string> warnings = warnings_of(problems());
+    if (!warnings.empty() && warnings != logged) log_warning(warnings.front());
+    logged = std::move(warnings);
   }
 }
 
 /// A node of a release without this request has no say.
 ports::Task<void> ClockKeeper::ask(core::NodeId node) {
-  std::string body;
-  const auto response =
-      co_await requests_.send(node, NodeRequest::clock, std::move(body), kClockPollTimeout);
-  const auto time_ms = core::decoded<core::WallMs>(response.value_or(""));
+  const auto time_ms = co_await requests_.call(node, ClockRequest(), kClockPollTimeout);
   if (time_ms) {
     reports_.rows[node].told_ms = *time_ms;
   } else {
@@ -64,18 +58,24 @@ ports::Task<void> ClockKeeper::ask(core::NodeId node) {
   clock_.compare(reports_, read());
 }
 
-std::string ClockKeeper::warning() const {
+bool ClockKeeper::has_jumped() const {
+  return std::abs(clock_.doubted()) > kClockToleranceMs;
+}
+
+cluster::Problems ClockKeeper::problems() const {
   const container::StatePtr view = view_();
   std::vector<std::string> names;
   for (const core::NodeId id : clock_.dissenters()) {
     const auto node = view->nodes.find(id);
     names.push_back(node == view->nodes.end() ? std::to_string(raw(id)) : node->second.name);
   }
-  if (names.empty()) return "";
-  return fmt::format(
-      "this node's clock and the clock of node {} do not agree, so no volume backup and no "
-      "finished one-off run is deleted by age; correct the wrong clock",
-      fmt::join(names, ", "));
+  if (names.empty()) return {};
+  return {make_problem(
+      container::problem::kClocks, "",
+      fmt::format(
+          "this node's clock and the clock of node {} do not agree, so no volume backup and no "
+          "finished one-off run is deleted by age",
+          fmt::join(names, ", ")))};
 }
 
 }  // namespace drivers

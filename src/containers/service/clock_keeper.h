@@ -4,10 +4,13 @@
 #include <string>
 
 #include "base/cluster/plausible_clock.h"
+#include "base/cluster/problem.h"
 #include "base/ports/timers.h"
 #include "containers/service/node_requests.h"
 
 namespace drivers {
+
+using ClockRequest = NodeQuery<core::WallMs, NodeRequest::clock>;
 
 /// Compares this node's clock with those of the other nodes. Use it on the logic thread.
 class ClockKeeper {
@@ -22,14 +25,16 @@ class ClockKeeper {
   core::PlausibleTime now() const { return clock_.now(read()); }
 
   /// Why nothing is deleted by age. Empty: no clock is known to differ.
-  std::string warning() const;
+  cluster::Problems problems() const;
+
+  /// As of the last call of now(). Other nodes cannot tell, because reports leave the jump out.
+  bool has_jumped() const;
 
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
   cluster::ClockReading read() const { return {timers_.now(), timers_.wall_now()}; }
   ports::Task<void> ask(core::NodeId node);
-  ports::Task<core::Result<std::string>> respond();
 
   ports::Timers& timers_;
   NodeRequests& requests_;

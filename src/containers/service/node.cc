@@ -138,11 +138,9 @@ void ContainerNode::wire() {
     leader_.wake();
   });
   ports_.peers.on_ask(PeerTopic::probe, [this](core::NodeId, std::string) { return on_probe(); });
-  requests_.handle(NodeRequest::pull, [this](core::NodeId, std::string message) {
-    return on_pull(std::move(message));
-  });
-  requests_.handle(NodeRequest::retagged_images, [this](core::NodeId, std::string stack) {
-    return on_retag_check(std::move(stack));
+  requests_.handle(this, &ContainerNode::on_pull);
+  requests_.handle<RetaggedImagesRequest>([this](core::NodeId, RetaggedImagesRequest request) {
+    return find_retagged_services(ports_.engine, view(), std::move(request.stack));
   });
 }
 
@@ -407,29 +405,16 @@ Task<Result<std::string>> ContainerNode::on_probe() {
 }
 
 Task<Result<PullStatus>> ContainerNode::pull(core::NodeId node, container::ImageRequest request) {
-  std::string message = core::encoded(request);
-  CO_TRY(const std::string response,
-         co_await requests_.send(node, NodeRequest::pull, std::move(message), kPullPollTimeout));
-  co_return core::decoded<PullStatus>(response);
+  return requests_.call(node, PullRequest{std::move(request)}, kPullPollTimeout);
 }
 
-Task<Result<std::string>> ContainerNode::on_pull(std::string message) {
-  CO_TRY(auto request, core::decoded<container::ImageRequest>(message));
-  const PullStatus status = co_await prefetch_.poll(std::move(request));
-  co_return core::encoded(status);
+Task<Result<PullStatus>> ContainerNode::on_pull(PullRequest request) {
+  co_return co_await prefetch_.poll(std::move(request.image));
 }
 
 Task<Result<container::Words>> ContainerNode::retagged_services(core::NodeId node,
                                                                 std::string stack) {
-  CO_TRY(const std::string response, co_await requests_.send(node, NodeRequest::retagged_images,
-                                                             std::move(stack), kRetagCheckTimeout));
-  co_return core::decoded<container::Words>(response);
-}
-
-Task<Result<std::string>> ContainerNode::on_retag_check(std::string stack) {
-  CO_TRY(const container::Words services,
-         co_await find_retagged_services(ports_.engine, view(), std::move(stack)));
-  co_return core::encoded(services);
+  return requests_.call(node, RetaggedImagesRequest{std::move(stack)}, kRetagCheckTimeout);
 }
 
 Task<void> ContainerNode::report(std::vector<container::InstanceReport> reports,
@@ -461,8 +446,9 @@ ContainerStatus ContainerNode::status() const {
   status.has_quorum = fence.has_quorum(now);
   status.is_fenced = fence.state() != FenceState::open;
   status.fenced_because = fence.because();
-  status.clock_warning = clock_.warning();
+  status.clock_problems = clock_.problems();
   status.date_ms = clock_.now().date_ms();
+  status.has_clock_jumped = clock_.has_jumped();
   status.leader = standing.leader;
   status.is_leader = standing.is_leader;
   if (fence.quorum()) status.quorum_age = now - fence.quorum()->as_of;

@@ -28,6 +28,18 @@
 
 namespace drivers {
 
+struct PullRequest {
+  container::ImageRequest image;
+  using Reply = PullStatus;
+  static constexpr NodeCall<OnlyField> kCall{NodeRequest::pull};
+};
+
+struct RetaggedImagesRequest {
+  std::string stack;
+  using Reply = container::Words;
+  static constexpr NodeCall<RawField> kCall{NodeRequest::retagged_images};
+};
+
 struct ContainerNodeOptions {
   core::NodeId node{};
   core::ClusterIdentity cluster;
@@ -123,8 +135,7 @@ class ContainerNode final : public ContainerService {
   bool has_work() const;
   std::string foreign_drive() const;
   std::string problem() const;
-  ports::Task<core::Result<std::string>> on_pull(std::string message);
-  ports::Task<core::Result<std::string>> on_retag_check(std::string stack);
+  ports::Task<core::Result<PullStatus>> on_pull(PullRequest request);
   ports::Task<core::Result<std::string>> on_probe();
   ports::Task<void> report(std::vector<container::InstanceReport> reports,
                            std::vector<container::StoppedRun> stopped);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/problem.h"
 #include "base/core/result.h"
 #include "base/core/time.h"
 #include "base/log/verdict.h"
@@ -27,7 +28,8 @@ struct ContainerStatus {
   bool is_leader = false;
   std::optional<core::Time> quorum_age;   // Since it was last sure of a quorum; none: never yet.
   std::optional<core::Time> guard_until;  // Until when its guard lets runs go on; none: no guard.
-  std::string clock_warning;              // Empty unless the clocks of the nodes differ.
+  cluster::Problems clock_problems;       // Empty unless the clocks of the nodes differ.
+  bool has_clock_jumped = false;          // And the new time is not accepted yet.
   core::WallMs date_ms = 0;               // The latest plausible time.
 
   struct Probe {

@@ -20,21 +20,18 @@ Finding drive_failure(const std::string& check, const core::Error& error) {
 Finding check_drive(const std::string& node, const std::string& name, const DriveConfig& drive) {
   const std::string check = "drive " + name;
   if (drive.ceph) {
-    const auto point = adapters::call_drive_worker(
-        {.operation = adapters::DriveOperation::check_mount_point, .root = drive.path},
-        kDriveCheckTimeout);
+    const auto point = adapters::call_drive_worker<adapters::check_ceph_mount_point>(
+        kDriveCheckTimeout, drive.path);
     if (!point) return drive_failure(check, point.error());
-    if (!point->is_mounted) {
+    if (!*point) {
       return {check, Status::warn, "CephFS is not mounted at " + drive.path,
               "start the daemon, which mounts it; if the daemon runs, see `clouduler drive ls`"};
     }
   }
-  const auto response = adapters::call_drive_worker({.root = drive.path,
-                                                     .probe = {.node = node,
-                                                               .file = "doctor",
-                                                               .is_replicated = drive.is_replicated,
-                                                               .is_one_off = true}},
-                                                    kDriveCheckTimeout);
+  const adapters::ProbeOptions options{
+      .node = node, .file = "doctor", .is_replicated = drive.is_replicated, .is_one_off = true};
+  const auto response = adapters::call_drive_worker<adapters::lock_and_probe>(
+      kDriveCheckTimeout, drive.path, "", options);
   if (!response && response.error().code == core::Errc::not_found) {
     return {
         check, Status::warn, response.error().context,
@@ -43,7 +40,7 @@ Finding check_drive(const std::string& node, const std::string& name, const Driv
             name)};
   }
   if (!response) return drive_failure(check, response.error());
-  const adapters::ProbeResult& probe = response->probe;
+  const adapters::ProbeResult& probe = *response;
   if (probe.is_full)
     return {check, Status::fail, drive.path + " is full", "delete files or add capacity"};
   if (probe.total_bytes == 0 && !probe.is_in_memory)

@@ -209,8 +209,7 @@ CommandSpec stream_delete_command() {
                      .examples =
                          "  # Delete the stream orders\n"
                          "  clouduler stream delete orders\n",
-                     .run = stream_delete,
-                     .alias = "rm"};
+                     .run = stream_delete};
 }
 
 CommandSpec stream_trim_command() {

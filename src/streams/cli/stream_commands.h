@@ -34,6 +34,7 @@ CommandSpec abandon_objects_command();
 CommandSpec admin_retention_command();
 CommandSpec admin_erase_command();
 CommandSpec recover_command();
+CommandSpec admin_report_problems_command();
 CommandSpec admin_backup_command();
 CommandSpec admin_backups_command();
 CommandSpec admin_verify_backup_command();

@@ -6,7 +6,9 @@
 #include "base/cli/client/client_loop.h"
 #include "base/cli/client/stream_client.h"
 #include "base/core/json/json_reader.h"
+#include "base/core/json/message_codec.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/protocol/admin/listings.h"
 
 namespace app {
 namespace {
@@ -87,18 +89,19 @@ ports::Task<int> run_list(ports::asio::any_io_executor executor, ListWish wish) 
     if (!answer) co_return complain("stream ls", answer.error().context, kFailed);
     if (answer->status != 200) co_return complain("stream ls", describe(*answer), kFailed);
     const auto body = core::json_or_null<nlohmann::ordered_json>(answer->body);
-    if (!body.is_object() || !body.contains("streams") || !body["streams"].is_array()) {
+    const auto list = core::read_response<admin::StreamPage>(body);
+    if (!list) {
       co_return complain("stream ls", "the response is not a list of streams; check --endpoint",
                          kFailed);
     }
     std::string text;
-    for (const auto& stream : body["streams"]) {
-      after = stream.is_object() ? stream.value("name", std::string()) : std::string();
-      text += (wish.json ? stream.dump() : after) + "\n";
+    for (std::size_t i = 0; i < list->streams.size(); ++i) {
+      after = list->streams[i].name;
+      text += (wish.json ? body["streams"][i].dump() : after) + "\n";
     }
     if (const auto printed = print(text); !printed) co_return finish("stream ls", printed);
-    left -= std::min<std::uint64_t>(left, body["streams"].size());
-    if (body["streams"].size() < page || after.empty()) break;
+    left -= std::min<std::uint64_t>(left, list->streams.size());
+    if (list->streams.size() < page || after.empty()) break;
   }
   co_return kDone;
 }

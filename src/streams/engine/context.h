@@ -129,6 +129,7 @@ struct EngineContext {
   cluster::PlausibleClock clock;
   stream::RetentionMemory retention_memory;
   EngineStats stats;
+  cluster::Attempts uploads;
   CleanerStats cleaner_stats;
   /// Why the last cleaner run of a partition failed, until a run succeeds.
   std::map<core::StreamId, std::string> cleaner_errors;

@@ -7,7 +7,6 @@
 #include "streams/engine/cleaner/cleaner.h"
 #include "streams/engine/erasure/wal_eraser.h"
 #include "streams/engine/lifecycle/caretaker.h"
-#include "streams/engine/lifecycle/clock_warnings.h"
 #include "streams/engine/lifecycle/recovery.h"
 #include "streams/engine/lifecycle/stream_creator.h"
 #include "streams/engine/lifecycle/stream_transfers.h"
@@ -16,6 +15,7 @@
 #include "streams/engine/read/stream_reader.h"
 #include "streams/engine/read/time_search.h"
 #include "streams/engine/upload/uploader.h"
+#include "streams/model/health/problems.h"
 #include "streams/model/plan/adoption_plan.h"
 
 namespace drivers {
@@ -127,7 +127,7 @@ Engine::~Engine() = default;
 
 ports::Task<core::Result<void>> Engine::start(bool has_left) {
   const PhaseHold recovering(options().phases, Phase::recovery);
-  if (options().is_retention_paused) log(kRetentionPausedWarning);
+  if (options().is_retention_paused) log(stream::kRetentionPausedWarning);
   Recovery recovery(context());
   CO_TRY(const std::vector<core::Life> earlier, co_await recovery.run());
   parts_->uploader.trimmer().add_earlier_lives(earlier);
@@ -281,7 +281,7 @@ void Engine::observe(const stream::View& view) {
   context().expiry.set_clocks_apart(!apart.empty());
   context().assume_all_used();
   context().log_line(apart.empty() ? "the clocks of all nodes agree again"
-                                   : clock_disagreement_warning(apart));
+                                   : stream::clock_disagreement_warning(apart));
 }
 
 void Engine::note_heartbeat(core::Time sent) {

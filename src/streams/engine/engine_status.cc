@@ -2,7 +2,6 @@
 
 #include "base/drivers/slice.h"
 #include "streams/engine/append/append_queue.h"
-#include "streams/engine/lifecycle/clock_warnings.h"
 #include "streams/engine/storage/damage_watch.h"
 #include "streams/engine/upload/wal_trimmer.h"
 
@@ -28,27 +27,27 @@ EngineGauges EngineStatus::gauges() const {
   return {.active_streams = context_.active.size(),
           .backlog_streams = context_.active.dirty().size(),
           .backlog_bytes = context_.active.dirty_bytes(),
+          .backlog_cost_bytes = context_.active.backlog(),
           .log_cache_bytes = context_.active.cached_bytes(),
           .block_cache_bytes = context_.blocks.cached_bytes(),
           .alive_at = context_.alive_at,
           .clock_jump_ms = context_.clock.doubted()};
 }
 
-std::vector<std::string> EngineStatus::retention_warnings() const {
-  std::vector<std::string> warnings;
-  if (context_.options.is_retention_paused) warnings.emplace_back(kRetentionPausedWarning);
-  const core::WallMs jump_ms = context_.clock.doubted();
-  if (jump_ms != 0) warnings.push_back(clock_jump_warning(jump_ms));
-  const std::vector<core::NodeId> apart = context_.clock.dissenters();
-  if (!apart.empty()) warnings.push_back(clock_disagreement_warning(apart));
-  return warnings;
+const cluster::Attempts& EngineStatus::uploads() const {
+  return context_.uploads;
+}
+
+std::vector<core::NodeId> EngineStatus::other_clocks() const {
+  return context_.clock.dissenters();
 }
 
 WalStatus EngineStatus::wal() const {
   const WalWriter* writer = queue_.writer();
   const std::uint64_t length = trimmer_.next_sequence();
-  if (writer == nullptr) return {.length = length};
-  return {true, writer->is_failing(), writer->stuck_for(), length, &writer->flush_times()};
+  if (writer == nullptr) return {.length = length, .error = queue_.refusal()};
+  return {true,   writer->is_failing(),   writer->stuck_for(),
+          length, &writer->flush_times(), writer->failure()};
 }
 
 StreamTail EngineStatus::tail(core::StreamId id, const stream::StreamRow& row) const {

@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
+#include "base/cluster/attempts.h"
 #include "base/ports/task.h"
 #include "streams/engine/cleaner/cleaner_options.h"
 #include "streams/model/state/view.h"
@@ -45,6 +47,7 @@ struct EngineGauges {
   std::size_t active_streams = 0;
   std::size_t backlog_streams = 0;  // Streams with something to upload.
   std::uint64_t backlog_bytes = 0;
+  std::uint64_t backlog_cost_bytes = 0;  // As EngineOptions::backlog_bytes counts it.
   std::uint64_t log_cache_bytes = 0;
   std::uint64_t block_cache_bytes = 0;
   core::Time alive_at{};           // When the newest heartbeat in the command log was sent.
@@ -58,6 +61,7 @@ struct WalStatus {
   core::Time stuck_for{};    // The age of the oldest unfinished write.
   std::uint64_t length = 0;  // The number of records that were ever durable.
   const Histogram* flush_times = nullptr;  // Null unless the WAL is open.
+  std::optional<core::Error> error{};      // Of the failed write, or of the failed creation.
 };
 
 /// The end of a stream, including the records that are only in this node's WAL.
@@ -85,8 +89,9 @@ class EngineStatus {
   /// The partitions whose last key compaction failed, with the reasons.
   const std::map<core::StreamId, std::string>& cleaner_errors() const;
   EngineGauges gauges() const;
-  /// The reasons why this node deletes late or not at all by age.
-  std::vector<std::string> retention_warnings() const;
+  const cluster::Attempts& uploads() const;
+  /// The nodes whose clocks differ from this node's.
+  std::vector<core::NodeId> other_clocks() const;
   WalStatus wal() const;
   StreamTail tail(core::StreamId id, const stream::StreamRow& row) const;
   /// Counts the records that are not uploaded yet.

@@ -10,6 +10,8 @@
 #include "streams/http/legacy_name.h"
 #include "streams/http/routes/node_reports.h"
 #include "streams/http/stream_operations.h"
+#include "streams/protocol/admin/compaction.h"
+#include "streams/protocol/admin/listings.h"
 #include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/append.h"
 #include "streams/protocol/http/create.h"
@@ -109,14 +111,12 @@ RouteSection<ServeThread> report_section() {
      "Lists the Kafka consumer groups that a node coordinates. `is_all` is false if the list was "
      "truncated.",
      {.query = "{node?:uint}",
-      .response = R"({groups:[{name:str, state:str, members:int, positions:[{topic:str,
-        partition:int, committed:int, end:int, lag:int}]}], is_all:bool})"}},
+      .response = core::kTypeOf<admin::ConsumerGroupList>}},
     {http::kRead, kCompactionReportPath, http::kViewer, http::kNoBody, get_owned_partitions,
      "Returns the partitions of a topic that a node owns. `failures` counts the node's failed key "
      "compaction runs on all topics.",
      {.query = "{topic:str, node:uint}",
-      .response = R"({node:int, failures:int, partitions:[{partition:int, end_offset:int,
-        stored_bytes:int, error:str|null}]})"}},
+      .response = core::kTypeOf<admin::OwnerCompaction>}},
     {http::kOptions, kGroupReportPath, http::kPublic, http::kNoBody, get_groups},
     {http::kOptions, "{rest...}", http::kPublic, http::kNoBody, stream_preflight},
     {http::kAnyMethod, kGroupReportPath, http::kViewer, http::kNoBody, get_groups},
@@ -134,28 +134,27 @@ RouteSection<ServeThread> stream_section() {
     {http::kGet, durable::kStreamRoot, Grant(see), http::kNoBody, named<stream_ops::list_streams>,
      "Lists the streams, sorted bytewise by name.",
      {.query = "{prefix?:str, start_after?:str, limit?:1..10000}",
-      .response = R"({streams:[{name:str, content_type:str, start_offset:str, next_offset:str,
-        closed:bool, ttl?:int, expires_at?:str, path?:str}], next_start_after?:str})"}},
+      .response = core::kTypeOf<admin::StreamPage>}},
     {http::kAnyMethod, durable::kStreamRoot, Grant(see), http::kNoBody, refuse_method},
     {http::kPut, kStream, Grant(manage), http::kListenerLimit, named<stream_ops::create_stream>,
      "Creates a stream, with the body as its first content. A fork needs `read` on its source.",
      {.headers = R"({Stream-TTL?:uint, Stream-Expires-At?:str, Stream-Closed?:str,
         Stream-Forked-From?:str, Stream-Fork-Offset?:str, Stream-Fork-Sub-Offset?:uint,
         Stream-Retention-Seconds?:str, Stream-Retention-Bytes?:str})",
-      .request = "@*/*", .statuses = "200 201 409 410 415"}},
+      .request = "*/*", .statuses = "200 201 409 410 415"}},
     {http::kPost, kStream, Grant(append), http::kListenerLimit, named<stream_ops::append_or_trim>,
      "Appends the body. With `trim_before`, which needs `manage`, it deletes the records before "
      "that offset instead.",
      {.query = "{trim_before?:str}",
       .headers = R"({Producer-Id?:str, Producer-Epoch?:uint, Producer-Seq?:uint, Stream-Seq?:str,
         Stream-Closed?:str, Stream-Expected-Offset?:str, If-Match?:str})",
-      .request = "@*/*", .statuses = "200 204 409 410 412 415 428"}},
+      .request = "*/*", .statuses = "200 204 409 410 412 415 428"}},
     {http::kGet, kStream, Grant(read), http::kNoBody, named<stream_ops::read_stream>,
      "Reads from an offset, a time or the last records, or waits for new records.",
      {.query = R"({offset?:str, live?:'long-poll'|'sse', cursor?:str, max_bytes?:uint,
         encoding?:'base64', last?:uint, since?:str, access_token?:str})",
       .headers = "{If-None-Match?:str, Last-Event-ID?:str}",
-      .response = "@*/*", .statuses = "200 204 304 410"}},
+      .response = "*/*", .statuses = "200 204 304 410"}},
     {http::kHead, kStream, Grant(see), http::kNoBody, named<stream_ops::describe_stream>,
      "Returns the stream's metadata without restarting its TTL.", {.statuses = "200 304 410"}},
     {http::kDelete, kStream, Grant(manage), http::kNoBody, named<stream_ops::delete_stream>,

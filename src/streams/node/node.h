@@ -78,6 +78,7 @@ class Node {
   ports::Task<void> leave();
 
   core::Life life() const { return heartbeat_->life(); }
+  const NodeOptions& options() const { return options_; }
   Proposer& proposer() { return *proposer_; }
   LogArchive& archive() { return *archive_; }
   /// Null before the registration.

@@ -19,7 +19,7 @@ class AdminClientTest : public testing::Test {
       sent = request.body;
       return response;
     };
-    return channel->run(client.post("/x", body));
+    return channel->run(client.change(core::HttpMethod::post, "/x", body));
   }
 
   core::Error error_for(const ports::AdminResponse& response) {
@@ -69,7 +69,7 @@ TEST_F(AdminClientTest, ABrokenConnectionIsNotReportedAsCorruptData) {
   channel->respond = [](const ports::AdminRequest&) {
     return core::fail(Errc::corrupt, "not HTTP");
   };
-  const auto result = channel->run(client.get("/x"));
+  const auto result = channel->run(client.get<http::NoFields>("/x"));
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().code, Errc::unknown);
   EXPECT_FALSE(client.has_reached_node());

@@ -9,6 +9,11 @@
 #include "tests/base/support/lone_exchange.h"
 
 namespace drivers {
+
+struct PreviewRequest {
+  core::Defaulted<bool> dry_run;
+};
+
 namespace {
 namespace router_test {
 
@@ -41,7 +46,7 @@ const Router<boost::asio::io_context>& router() {
           99,
           echo,
           "Has one.",
-          {.request = "{dry_run?:bool}"}},
+          {.request = core::kTypeOf<PreviewRequest>}},
          {http::kRead, "/full", http::kPublic, http::kNoBody, disk_full, "Fails."},
          {http::kPost,
           "/full",

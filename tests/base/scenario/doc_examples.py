@@ -57,8 +57,9 @@ def stream_steps(page):
     return found
 
 
-def container_steps(page):
-    found = [step for step in steps(page) if step.host]
+def container_steps(page, host=""):
+    """The steps of all hosts, or of the one that `host` names."""
+    found = [step for step in steps(page) if step.host and host in ("", step.host)]
     assert found, f"{page} has no example for containers"
     return found
 

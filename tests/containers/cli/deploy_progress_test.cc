@@ -2,26 +2,31 @@
 
 #include <gtest/gtest.h>
 
-#include <chrono>
-#include <string>
+#include "containers/model/health/instance_judge.h"
+#include "tests/containers/model/health/instances.h"
 
 namespace app {
 namespace {
 
-ApiJson instance(const char* id, const char* state, ApiJson node, ApiJson why) {
-  return {{"id", id}, {"state", state}, {"node", std::move(node)}, {"why", std::move(why)}};
-}
-
-ApiJson stack(std::vector<ApiJson> instances) {
-  return {{"name", "shop"}, {"instances", std::move(instances)}};
-}
-
 using End = DeployProgress::End;
+using tests::instance_in;
+
+api::StackDetails judged(std::vector<api::Instance> instances) {
+  api::StackDetails details = tests::stack_with(std::move(instances)).details;
+  container::InstanceJudge().judge(details.runs, {}, 1, {});
+  return details;
+}
+
+End end_after(DeployProgress& progress, const api::StackDetails& stack) {
+  progress.look(stack);
+  return progress.end();
+}
 
 TEST(DeployProgressTest, EachChangeIsToldOnce) {
   DeployProgress progress;
-  const ApiJson waiting = stack({instance("shop.db.1", "pending", nullptr, "no node has 'fast'"),
-                                 instance("shop.web.1", "starting", "a", nullptr)});
+  const auto waiting =
+      judged({instance_in("shop.db.1", "pending", R"({"node":null,"why":"no node has 'fast'"})"),
+              instance_in("shop.web.1", "starting")});
   EXPECT_EQ(progress.look(waiting),
             "shop.db.1: pending: no node has 'fast'\nshop.web.1: starting on a\n");
   EXPECT_EQ(progress.look(waiting), "");
@@ -29,149 +34,81 @@ TEST(DeployProgressTest, EachChangeIsToldOnce) {
   EXPECT_EQ(
       progress.missing(),
       "0 of 2 instances are up; shop.db.1: pending: no node has 'fast'; shop.web.1: starting on a");
-  EXPECT_EQ(progress.look(stack({instance("shop.db.1", "completed", "a", nullptr),
-                                 instance("shop.web.1", "running", "a", nullptr)})),
+  EXPECT_EQ(progress.look(judged(
+                {instance_in("shop.db.1", "completed"), instance_in("shop.web.1", "running")})),
             "shop.db.1: completed on a\nshop.web.1: running on a\n");
   EXPECT_EQ(progress.end(), End::up);
 }
 
 TEST(DeployProgressTest, WhatEndedForGoodIsNotAwaited) {
   DeployProgress progress;
-  progress.look(stack({instance("shop.db.1", "failed", "a", "the container exited with code 3"),
-                       instance("shop.web.1", "running", "a", nullptr)}));
+  progress.look(
+      judged({instance_in("shop.db.1", "failed", R"({"why":"the container exited with code 3"})"),
+              instance_in("shop.web.1", "running")}));
   EXPECT_EQ(progress.end(), End::failed);
   EXPECT_EQ(progress.missing(),
             "1 of 2 instances are up; shop.db.1: failed on a: the container exited with code 3");
 }
 
-ApiJson web(const char* state, const ApiJson& more) {
-  ApiJson one = instance("shop.web.1", state, "a", nullptr);
-  one.update(more);
-  return one;
-}
-
-ApiJson exited(int restarts) {
-  return web(
-      "waiting",
-      {{"container", "c" + std::to_string(restarts)}, {"exit_code", 3}, {"restarts", restarts}});
-}
-
-End end_after(DeployProgress& progress, const ApiJson& response, int seconds) {
-  progress.look(response, std::chrono::seconds(seconds));
-  return progress.end();
-}
-
-TEST(DeployProgressTest, ARunningContainerIsUpOnlyWhenItsNodeReportsItStable) {
+TEST(DeployProgressTest, TheVerdictOfTheNodeDecidesEvenIfItIsOfANewKind) {
   DeployProgress progress;
-  EXPECT_EQ(end_after(progress, stack({web("running", {{"stable", false}})}), 0), End::open);
-  EXPECT_EQ(end_after(progress, stack({web("running", {{"stable", false}})}), 60), End::open);
-  EXPECT_EQ(end_after(progress, stack({web("running", {{"stable", true}})}), 61), End::up);
-}
-
-TEST(DeployProgressTest, AnExitedServerFailsOnlyADeploy) {
-  const ApiJson response = stack({web("completed", {{"exited_server", true}})});
-  DeployProgress drain;
-  EXPECT_EQ(end_after(drain, response, 0), End::up);
-  DeployProgress deploy(7, true);
-  EXPECT_EQ(end_after(deploy, response, 0), End::failed);
-  EXPECT_TRUE(deploy.missing().starts_with("0 of 1 instances are up"));
+  auto stack = judged({instance_in("shop.web.1", "running")});
+  stack.runs.instances[0].verdict = api::Verdict{"warming"};
+  EXPECT_EQ(end_after(progress, stack), End::open);
 }
 
 TEST(DeployProgressTest, ADeployThatAnotherHasReplacedIsNotUp) {
-  ApiJson response = stack({web("running", ApiJson::object())});
-  response.update({{"version", 9}, {"requested_version", 7}});
-  DeployProgress progress(7, true);
-  EXPECT_EQ(end_after(progress, response, 0), End::up) << "version 9 only scaled a service";
-  response["requested_version"] = 9;
-  EXPECT_EQ(end_after(progress, response, 0), End::failed);
+  auto stack = judged({instance_in("shop.web.1", "running")});
+  stack.requested_version = 7;
+  DeployProgress progress(7, 7);
+  EXPECT_EQ(end_after(progress, stack), End::up);
+  stack.requested_version = 9;
+  EXPECT_EQ(end_after(progress, stack), End::failed);
   EXPECT_TRUE(
       progress.missing().starts_with("another deploy or rollback has meanwhile created version 9"));
 }
 
-TEST(DeployProgressTest, ADeployIsNotUpWhileAnOldContainerServesOrADriveIsLost) {
-  DeployProgress progress(7, true);
-  ApiJson response = stack({web("running", ApiJson::object())});
-  response["leaving"] = ApiJson::array({{{"id", "shop.web.1"}, {"serving", true}}});
-  EXPECT_EQ(end_after(progress, response, 0), End::open);
-  response["leaving"][0]["serving"] = false;
-  EXPECT_EQ(end_after(progress, response, 0), End::up);
-  response["instances"][0]["why"] = "the node has lost drive shared";
-  EXPECT_EQ(end_after(progress, response, 0), End::open);
+TEST(DeployProgressTest, OnlyALaterRollbackOfAnAwaitedServiceFailsTheWait) {
+  auto stack = judged({instance_in("shop.web.1", "running")});
+  stack.updates = {tests::update_of_web("rolled_back")};
+  const std::uint64_t since = stack.updates[0].since;
+  DeployProgress before(since - 1);
+  DeployProgress after(since);
+  EXPECT_EQ(end_after(before, stack), End::failed);
+  EXPECT_EQ(end_after(after, stack), End::up);
+  stack.updates[0].service = "db";
+  DeployProgress other(since - 1);
+  EXPECT_EQ(end_after(other, stack), End::up);
 }
 
-TEST(DeployProgressTest, AJobThatCompletedBeforeItsStackWasStoppedIsNotAwaited) {
+TEST(DeployProgressTest, AnEarlierCrashLoopFailsTheWaitOnlyAtItsNextExit) {
   DeployProgress progress;
-  EXPECT_EQ(end_after(progress, stack({web("pending", {{"desired", "completed"}})}), 0), End::up);
+  auto stack = judged({tests::exited_instance(8)});
+  stack.runs.instances[0].verdict = api::Verdict{"failed", "keeps restarting", "crash_loop"};
+  EXPECT_EQ(end_after(progress, stack), End::open);
+  stack.runs.instances[0].seen_at = "later";
+  EXPECT_EQ(end_after(progress, stack), End::failed);
 }
 
 TEST(DeployProgressTest, TheSummaryNamesWhatDoesNotRun) {
-  ApiJson response = ApiJson::parse(R"({"name": "shop",
-    "services": [{"name": "agent", "replicas": "global"}, {"name": "db", "replicas": 1},
-                 {"name": "idle", "replicas": 0}, {"name": "job", "replicas": 1},
-                 {"name": "web", "replicas": 1}],
-    "instances": [{"service": "job", "desired": "completed"}, {"service": "db", "desired": "stopped"},
-                  {"service": "web", "desired": "running"}]})");
-  EXPECT_EQ(summarize_deploy(response).notes,
+  auto stack =
+      tests::stack_with({instance_in("shop.job.1", "completed", R"({"desired":"completed"})"),
+                         instance_in("shop.db.1", "stopped", R"({"desired":"stopped"})"),
+                         instance_in("shop.web.1", "running")});
+  for (const char* name : {"agent", "db", "idle", "job", "web"}) {
+    stack.details.services.push_back(tests::service_named(name));
+  }
+  stack.details.services[0].replicas = core::OneOf<"global">("global");
+  EXPECT_EQ(summarize_deploy(stack).notes,
             "warning: shop.agent does not run: no node meets its constraints\n"
             "note: shop.db stays stopped; run `clouduler service start shop.db` to start it\n"
             "note: shop.idle has 0 replicas\n"
             "note: shop.job has completed\n");
-  EXPECT_EQ(summarize_deploy(response).verdict, "shop is up\n");
-  response["instances"].erase(2);
-  EXPECT_EQ(summarize_deploy(response).verdict, "shop is deployed, and no container runs\n");
-  response["instances"].erase(1);
-  EXPECT_EQ(summarize_deploy(response).verdict, "shop has completed\n");
-}
-
-TEST(DeployProgressTest, ACrashLoopFailsAtAnExitAndNotWhileARestartMayBeRunning) {
-  DeployProgress progress;
-  for (int exits = 1; exits <= 3; ++exits) {
-    EXPECT_EQ(end_after(progress, stack({exited(exits)}), exits), End::open);
-  }
-  EXPECT_EQ(end_after(progress, stack({exited(3)}), 12), End::open);
-  ASSERT_EQ(end_after(progress, stack({exited(4)}), 13), End::failed);
-  EXPECT_EQ(progress.failures().at(0).reason, "keeps restarting; it last exited with code 3");
-}
-
-TEST(DeployProgressTest, TheExitsOfOneContainerAreACrashLoopToo) {
-  DeployProgress progress;
-  const auto exited_at = [](int second) {
-    ApiJson row = exited(1);
-    row["seen_at"] = std::to_string(second);
-    return stack({row});
-  };
-  EXPECT_EQ(end_after(progress, exited_at(1), 1), End::open);
-  EXPECT_EQ(end_after(progress, exited_at(2), 2), End::open);
-  EXPECT_EQ(end_after(progress, exited_at(2), 12), End::open);
-  EXPECT_EQ(end_after(progress, exited_at(13), 13), End::failed);
-}
-
-TEST(DeployProgressTest, AContainerMayKeepExitingWhileAnotherOneStarts) {
-  DeployProgress progress;
-  const ApiJson db = instance("shop.db.1", "starting", "a", nullptr);
-  for (int exits = 1; exits <= 8; ++exits) {
-    EXPECT_EQ(end_after(progress, stack({db, exited(exits)}), 10 * exits), End::open);
-  }
-}
-
-TEST(DeployProgressTest, FailedStartsDoNotCountWhileAnOldContainerIsStopping) {
-  DeployProgress progress;
-  ApiJson response = stack({web("waiting", {{"start_failures", 6}, {"why", "port is taken"}})});
-  response["leaving"].push_back({{"id", "shop.old.1"}});
-  EXPECT_EQ(end_after(progress, response, 0), End::open);
-  response["leaving"].clear();
-  EXPECT_EQ(end_after(progress, response, 1), End::open);
-  response["instances"][0]["start_failures"] = 7;
-  ASSERT_EQ(end_after(progress, response, 2), End::failed);
-  EXPECT_EQ(progress.failures().at(0).reason, "cannot be started: port is taken");
-}
-
-TEST(DeployProgressTest, AnInstanceThatFitsOnNoNodeFailsAfterFifteenSeconds) {
-  DeployProgress progress;
-  const ApiJson response = stack({web("pending", {{"unschedulable", true}})});
-  EXPECT_EQ(end_after(progress, response, 100), End::open);
-  EXPECT_EQ(end_after(progress, response, 114), End::open);
-  EXPECT_EQ(end_after(progress, response, 115), End::failed);
+  EXPECT_EQ(summarize_deploy(stack).verdict, "shop is up\n");
+  stack.details.runs.instances.pop_back();
+  EXPECT_EQ(summarize_deploy(stack).verdict, "shop is deployed, and no container runs\n");
+  stack.details.runs.instances.pop_back();
+  EXPECT_EQ(summarize_deploy(stack).verdict, "shop has completed\n");
 }
 
 }  // namespace

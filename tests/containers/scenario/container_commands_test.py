@@ -41,7 +41,7 @@ def check_tokens(commands, node):
     token = commands.text("node", "token", "--role", "learner")
     assert token == token.split()[0] + "\n", "the token and nothing else"
     assert commands.json("node", "token", "--role", "learner")["token"] not in ("", token.strip())
-    assert "voter or learner" in commands.refusal(SENSELESS, "node", "token", "--role", "king")
+    assert "one of 'voter', 'learner'" in commands.refusal(SENSELESS, "node", "token", "--role", "king")
     assert [row["role"] for row in node.get("/v1/tokens")["tokens"]].count("learner") == 2
     for id, *_ in commands.rows("node", "tokens"):
         commands.text("node", "revoke-token", id)

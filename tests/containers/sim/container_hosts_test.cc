@@ -178,11 +178,12 @@ TEST_F(ContainerHostsTest, NoNodeTakesAFloatingIpThatAnotherMachineUses) {
   set_availability(1, container::Availability::drained);
   EXPECT_FALSE(world_.run_until(is_held, 10s));
   EXPECT_EQ(view()->network.floating.holder, NodeId{2});
-  EXPECT_THAT(network_warnings(*view()), ElementsAre(HasSubstr("02:00:00:00:00:99 uses it")));
+  EXPECT_THAT(warnings_of(network_problems(*view())),
+              ElementsAre(HasSubstr("02:00:00:00:00:99 uses it")));
   lan_->others.clear();
   EXPECT_LT(time_until(is_held), 4s);
   world_.run_for(2s);
-  EXPECT_THAT(network_warnings(*view()), testing::IsEmpty());
+  EXPECT_THAT(warnings_of(network_problems(*view())), testing::IsEmpty());
 }
 
 TEST_F(ContainerHostsTest, ASwitchThatAnswersForTheFailedHolderDoesNotDelayAHandover) {

@@ -30,7 +30,7 @@ class NetworkChecksTest : public ContainerNetworkTest {
   }
 
   drivers::ApiJson port() {
-    return world_.run(NodeId{1}, modules_.front().stack_ports("shop")).value()["ports"][0];
+    return core::json_of(world_.run(NodeId{1}, modules_.front().check_ports("shop"))->ports.at(0));
   }
 
   std::list<drivers::NetworkModule> modules_;
@@ -49,14 +49,15 @@ TEST_F(NetworkChecksTest, ANodeOfAnEarlierReleaseIsJudgedByItsReportToTheCluster
   container::NodeFacts& facts = state.nodes.at(NodeId{3}).facts;
   facts.newest_format = 7;
   const drivers::PortsReports reports{{NodeId{3}, core::fail(core::Errc::unavailable, "unknown")}};
-  EXPECT_EQ(drivers::stack_ports_json(state, "shop", reports)["ports"][0]["open_on"][0], "n3");
+  EXPECT_EQ(drivers::stack_ports(state, "shop", reports).ports.at(0).open_on.at(0), "n3");
   facts.network.blocked_ports = {"80/tcp"};
-  EXPECT_TRUE(drivers::stack_ports_json(state, "shop", reports)["ports"][0]["open_on"].empty());
+  EXPECT_TRUE(drivers::stack_ports(state, "shop", reports).ports.at(0).open_on.empty());
 }
 
 TEST_F(NetworkChecksTest, EachNodeReportsItsOwnProbes) {
   host(2).network().is_tunnel_blocked = true;
-  const drivers::ApiJson response = world_.run(NodeId{1}, modules_.front().checks()).value();
+  const drivers::ApiJson response =
+      core::json_of(world_.run(NodeId{1}, modules_.front().checks()).value());
   std::string results;
   for (const drivers::ApiJson& one : response["checks"]) {
     results += one.value("node", "") + " " + one.value("result", "") + "; ";
@@ -280,7 +281,7 @@ TEST_F(ContainerNetworkTest, ANodeWithABrokenTunnelIsReportedAndGetsNoWork) {
   ASSERT_NO_FATAL_FAILURE(deploy_web());
   host(2).network().is_tunnel_blocked = true;
   world_.run_for(12s);
-  EXPECT_THAT(network_warnings(*view()),
+  EXPECT_THAT(warnings_of(network_problems(*view())),
               testing::ElementsAre(testing::AllOf(HasSubstr("node n2"), HasSubstr("tunnel"))));
   EXPECT_TRUE(is_reachable(2));
   EXPECT_EQ(backends("web"), (Nodes{1, 3}));

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -20,13 +21,30 @@ constexpr std::uint64_t kSeeds = 40;
 // So many seeds come by everything that may happen.
 constexpr std::uint64_t kEnoughToReachAll = 40;
 
-void run_seed(std::uint64_t seed, Reached& reached) {
-  ContainerRunOptions options = ContainerRunOptions::draw(seed);
+void run_with(std::uint64_t seed, ContainerRunOptions options, Reached& reached) {
   options.prints = setting("SIM_PRINT", 0) > 0;
   ContainerRun run(seed, options);
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
   ASSERT_EQ(broken, "") << run.log_tail();
+}
+
+void run_seed(std::uint64_t seed, Reached& reached) {
+  run_with(seed, ContainerRunOptions::draw(seed), reached);
+}
+
+void run_seed_with_problems(std::uint64_t seed, Reached& reached) {
+  ContainerRunOptions options = ContainerRunOptions::draw(seed);
+  options.length = std::chrono::seconds(20);
+  options.checks_problems = true;
+  run_with(seed, options, reached);
+}
+
+TEST(ContainerSimTest, ALastingFaultBecomesAProblemThatEndsAfterItsRepair) {
+  Reached reached;
+  if (run_seeds(chosen_seeds(kSeeds), reached, run_seed_with_problems) < kEnoughToReachAll) return;
+  const auto is_lasting = [](const auto& entry) { return entry.first.starts_with("lasting: "); };
+  EXPECT_GE(std::ranges::count_if(reached, is_lasting), 10);
 }
 
 // C01 to C12, Q01 to Q12, Q21 to Q29, Q40 to Q43: one copy that writes, whatever fails.

@@ -95,7 +95,8 @@ TEST(CommandLineTest, AFlagMayHaveALetterAsWell) {
 
 TEST(CommandLineTest, UnknownFlagsAreOneLineThatNamesThem) {
   EXPECT_EQ(refusal({"serve", "--lissten", "x"}),
-            "clouduler serve: unknown flag --lissten; see clouduler serve --help\n");
+            "clouduler serve: unknown flag --lissten; see clouduler serve --help"
+            " (did you mean `--listen`?)\n");
   EXPECT_NE(refusal({"stream", "read", "a", "-z"}).find("-z"), std::string::npos);
   EXPECT_NE(refusal({"--nothing"}).find("--nothing"), std::string::npos);
 }

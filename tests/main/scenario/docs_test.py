@@ -78,6 +78,8 @@ def test_the_reference_lists_every_stream_metric():
     for folder in ("src/streams", "src/base"):
         for file in pathlib.Path(ROOT, folder).rglob("*.cc"):
             there |= set(re.findall(r'"(clouduler_[a-z_]+[a-z])"', file.read_text()))
+            for prefix in re.findall(r'problem_samples\("(clouduler_)"', file.read_text()):
+                there |= {prefix + "problem", prefix + "problems"}
     assert named == there
 
 

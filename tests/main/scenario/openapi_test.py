@@ -159,6 +159,10 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path, genera
     for path, body in created.items():
         api.check(f"POST /v1/{path}", body)
         api.check(f"GET /v1/{path}")
+    for path in "notifications/webhooks/w", "notifications/heartbeat":
+        api.check(f"PUT /v1/{path}", {"url": f"{url}/health"})
+        api.check("GET /v1/notifications")
+        api.check(f"DELETE /v1/{path}")
     check_stack_routes(api)
     for path in *created, f"tokens/{token}":
         api.check(f"DELETE /v1/{path}")
@@ -168,5 +172,6 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path, genera
     assert not api.problems, "\n".join(api.problems)
     if generates:
         # These routes connect to a host, or write to a directory, that the request names.
-        api.check_generated_requests(host.dir, excluded=r"^PUT /v1/(backup|volume-backups/repository|registries/)", examples=15)
+        excluded = r"^PUT /v1/(backup|volume-backups/repository|registries/|notifications/)"
+        api.check_generated_requests(host.dir, excluded=excluded, examples=15)
     assert node.daemon.poll() is None

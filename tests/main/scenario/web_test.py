@@ -1,7 +1,9 @@
 """The web page: that it is what web/ builds, that a browser does each page's main task, and whom it refuses (docs/how-to/web-ui.md)."""
+import json
 import os
 import pathlib
 import subprocess
+import sys
 import threading
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -11,8 +13,8 @@ import pytest
 import requests
 
 from cluster import cluster, create  # noqa: F401
-from conftest import ROOT, free_port, wait_for
-from container_cluster import PATIENCE_SEC, ContainerCluster
+from conftest import BINARY, ROOT, free_port, wait_for
+from container_cluster import PATIENCE_SEC, ContainerCluster, run_cli
 from docker_host import IMAGE, Network, docker_network  # noqa: F401
 
 WEB = ROOT / "web"
@@ -34,6 +36,10 @@ def test_the_page_in_the_binary_is_what_web_builds(tmp_path):
         assert (tmp_path / file).read_bytes() == (ROOT / "src/base/web/page" / file).read_bytes(), \
             f"{file} is older than web/: run `./dev web`"
     assert sorted(file.name for file in tmp_path.iterdir()) == sorted(FILES)
+
+
+def test_the_generated_types_match_the_messages_of_both_apis():
+    subprocess.run([sys.executable, ROOT / "tools/web_types.py", BINARY, "--check"], check=True)
 
 
 def test_what_the_page_computes():
@@ -156,6 +162,25 @@ def test_operators_work_with_containers_on_the_page(docker_network, tmp_path):  
     wait_for("b to be back", lambda: a.node("b")["reachable"] and not a.node("b")["fenced"], PATIENCE_SEC)
     run("test/moves_back.mjs", a.url, id, "b")
     cluster.wait_running(id, on="b")
+
+
+def test_the_overview_shows_health_failures_and_stale_information(docker_network, tmp_path):  # noqa: F811
+    cluster = ContainerCluster(docker_network, tmp_path / "shared")
+    a, b, c = cluster.nodes.values()
+    idle = {"image": IMAGE, "pull_policy": "never", "init": True, "command": ["sleep", "1000000"]}
+    cluster.deploy("shop", json.dumps({"services": {"web": idle | {"scale": 3}, "worker": idle | {"scale": 2}, "cache": idle}}))
+    cluster.deploy("blog", json.dumps({"services": {"web": idle | {"scale": 2}}}))
+    (tmp_path / "postgres").mkdir()
+    database = idle | {"volumes": ["./postgres:/data"], "deploy": {"placement": {"constraints": ["node.name == c"]}}}
+    (tmp_path / "wiki.yaml").write_text(json.dumps({"services": {"db": database}}))
+    run_cli(cluster, "stack", "deploy", "wiki", "-c", tmp_path / "wiki.yaml")
+    for task in ("healthy", "stale", "large"):
+        run("test/overview_page.mjs", a.url, task)
+    cluster.deploy("mail", json.dumps({"services": {"smtp": idle | {"command": ["false"], "restart": "always"}}}))
+    c.power_off()
+    run("test/overview_page.mjs", a.url, "broken")
+    b.power_off()
+    run("test/overview_page.mjs", a.url, "noQuorum")
 
 
 def test_the_page_says_what_the_removal_of_a_node_asks_for(docker_network, tmp_path):  # noqa: F811; Q47

@@ -11,6 +11,7 @@
 #include "streams/http/admin_service.h"
 #include "streams/http/metrics.h"
 #include "streams/protocol/http/answer.h"
+#include "streams/protocol/http/offset_text.h"
 #include "tests/base/support/lone_exchange.h"
 
 namespace drivers {
@@ -20,43 +21,47 @@ using testing::HasSubstr;
 
 class FakeAdmin : public AdminService {
  public:
-  Readiness readiness() override { return ready; }
-  ports::Task<ClusterFacts> cluster() override {
-    ClusterFacts facts;
-    facts.cluster_id = "c";
-    facts.life = core::Life{core::NodeId{1}, core::Epoch{2}};
-    facts.lease_holder = core::NodeId{1};
-    facts.streams = 7;
-    facts.damage = {"object x: missing"};
-    co_return facts;
+  admin::Status status() override { return {}; }
+  admin::NodeReadiness readiness() override { return ready; }
+  ports::Task<admin::ClusterStatus> cluster() override {
+    admin::ClusterStatus status{};
+    status.cluster_id = "c";
+    status.lease_holder = 1;
+    status.streams = 7;
+    status.damage = {"object x: missing"};
+    status.warnings = problems;
+    co_return status;
   }
-  ports::Task<std::vector<NodeFacts>> nodes() override {
-    NodeFacts node;
-    node.id = core::NodeId{1};
+  ports::Task<admin::StreamNodeList> nodes() override {
+    admin::StreamNodeList list{.warnings = problems};
+    admin::StreamNode& node = list.nodes.emplace_back();
+    node.id = 1;
     node.address = "http://h";
     node.local = true;
-    std::vector<NodeFacts> list{node};
     co_return list;
   }
-  std::vector<std::string> warnings() override { return problems; }
-  std::optional<StreamPlace> stream(const std::string& name) override {
+  std::optional<admin::StreamStatus> stream(const std::string& name) override {
     if (name != "a b/c") return std::nullopt;
-    StreamPlace place;
-    place.name = name;
-    place.state = "open";
-    place.end = 3;
-    return place;
+    admin::StreamStatus status{};
+    status.name = name;
+    status.state = "open";
+    status.end_offset = durable::offset_text(3);
+    return status;
   }
-  std::vector<FailoverFacts> failovers() override {
-    FailoverFacts facts;
-    facts.of = core::Life{core::NodeId{3}, core::Epoch{4}};
-    facts.why = "silent";
-    facts.replayed_ms = 12;
-    return {facts};
+  admin::StreamFailoverList failovers() override {
+    return {{{.node = 3,
+              .epoch = 4,
+              .why = "silent",
+              .at_ms = 0,
+              .replayed_after_ms = 12,
+              .placed_streams = 0,
+              .failure = ""}}};
   }
-  ports::Task<std::vector<TopicFacts>> topics(durable::ListQuery wanted) override {
-    std::vector<TopicFacts> list{{.name = wanted.prefix, .partitions = 3, .first = "orders/0"}};
-    co_return list;
+  ports::Task<admin::TopicPage> topics(durable::ListQuery wanted) override {
+    admin::TopicPage page;
+    page.topics.push_back({.name = wanted.prefix, .partitions = 3});
+    if (wanted.limit == 1) page.next_start_after = "orders/0";
+    co_return page;
   }
   ports::Task<core::Result<void>> transfer(std::string name, core::NodeId to, bool pins) override {
     if (name != "a/b") co_return core::fail(core::Errc::not_found, "there is no stream");
@@ -75,20 +80,20 @@ class FakeAdmin : public AdminService {
     co_return 2;
   }
   core::WallMs believe_clock() override { return std::exchange(doubted, 0); }
-  void begin_fsck() override { looked.is_running = true; }
-  FsckFacts fsck() override { return looked; }
+  void begin_fsck() override { looked.running = true; }
+  admin::StorageCheck fsck() override { return looked; }
   std::vector<Sample> samples() override {
     Histogram histogram;
     histogram.add(std::chrono::microseconds(100));
     return {sample_of("wal_flush_seconds", "How long a flush took.", histogram)};
   }
-  Readiness ready{true, false, ""};
+  admin::NodeReadiness ready{true, false, ""};
   std::optional<core::NodeId> moved_to;
   bool is_pinned = false;
   std::vector<std::string> problems;
   std::optional<std::uint32_t> given;
   core::WallMs doubted = 5'000;
-  FsckFacts looked;
+  admin::StorageCheck looked;
 };
 
 class AdminHandlerTest : public testing::Test {
@@ -132,7 +137,7 @@ TEST_F(AdminHandlerTest, TheOpenApiDocumentHasTheRoutesOfBothListeners) {
 TEST_F(AdminHandlerTest, HealthAndReadinessAreTold) {
   EXPECT_EQ(body("/health"), "{\"status\":\"up\"}\n");
   EXPECT_EQ(body("/ready"), "{\"ready\":true,\"fenced\":false}\n");
-  service.ready = Readiness{false, true, "this node was fenced"};
+  service.ready = admin::NodeReadiness{false, true, "this node was fenced"};
   const auto response = call("/ready");
   EXPECT_EQ(response.status, 503u);
   EXPECT_EQ(response.body.at(0).view(),
@@ -194,6 +199,8 @@ TEST_F(AdminHandlerTest, ATransferPinsUnlessTheRequestOptsOut) {
   EXPECT_EQ(post(R"({"stream":"a/b","to_node":2,"pin":false})"), 200u);
   EXPECT_FALSE(service.is_pinned);
   EXPECT_EQ(post(R"({"stream":"a/b","to_node":2,"pin":"no"})"), 400u);
+  EXPECT_EQ(post(R"({"stream":"a/b","to_node":2,"pin":null})"), 400u);
+  EXPECT_EQ(post(R"({"stream":"a/b","to_node":2,"unknown":null})"), 200u);
   EXPECT_EQ(post(R"({"stream":"a/b","to_node":9})"), 409u);
 }
 

@@ -27,7 +27,7 @@ TEST(FindingTest, OneLineSaysWhatWhereWhyAndWhose) {
             "damage: data object data/x: it is missing (streams a, b)\n");
   EXPECT_EQ(line_of(Finding{false, "marker", "", "it is new", {"a"}}),
             "note: marker: it is new (stream a)\n");
-  EXPECT_EQ(line_of(FsckCounts{1, 2, 3, 4, 5}),
+  EXPECT_EQ(line_of(admin::FsckCounts{1, 2, 3, 4, 5}),
             "checked 1 log entries, 2 write-ahead log records, 3 data objects, 4 bytes: 5 "
             "damaged\n");
 }

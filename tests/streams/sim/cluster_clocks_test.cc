@@ -82,7 +82,7 @@ TEST_F(ClusterClocksTest, ANodeWhoseClockIsAheadTrimsNothingThatIsGivenToIt) {
   transfer("/a", kFirst, kSecond);
   world.run_for(seconds(30));
   EXPECT_EQ(client(kSecond).text("/a"), "kept");
-  EXPECT_EQ(node(kSecond).engine()->status().retention_warnings().size(), 1U);
+  EXPECT_EQ(node(kSecond).engine()->status().other_clocks().size(), 1U);
   node(kFirst).crash();
   world.run_for(seconds(30));
   EXPECT_EQ(client(kSecond).text("/a"), "kept") << "the node that left may have been right";

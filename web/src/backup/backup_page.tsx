@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { Backup } from "../net/backup.ts"
+import type { Backup } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
 import { kindOfRemote } from "../net/backup.ts"
-import type { Backup } from "../net/backup.ts"
+import type { Backup, BackupTarget } from "../net/container_api.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 
@@ -26,7 +26,8 @@ export function BackupPlaceDialog({ backup, onClose }: { backup: Backup, onClose
   const kind = kindOfRemote(url)
   const save = () => doing.run(async () => {
     const secret = credential === "" ? {} : kind === "ssh" ? { ssh_key: credential } : { password: credential.trim() }
-    await change("PUT", "/v1/backup", { url, branch, ...kind === "ssh" && { host_key: hostKey }, ...kind !== "path" && secret, ...after !== "" && { after } })
+    await change("PUT", "/v1/backup",
+      { url, branch, ...kind === "ssh" && { host_key: hostKey }, ...kind !== "path" && secret, ...after !== "" && { after } } satisfies BackupTarget)
     onClose()
   })
   return <Dialog title="Backup repository" action="Save" isReady={url !== ""} doing={doing} onAgree={save} onClose={onClose}>

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { BalanceStep } from "../net/balance.ts"
+import type { AutoBalanceRequest, BalanceStep } from "../net/stream_api.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 import { Notice } from "../parts/notice.tsx"
@@ -10,7 +10,7 @@ import { rebalance } from "./rebalance.ts"
 export function AutomaticDialog({ turnOn, onClose }: { turnOn: boolean, onClose: () => void }) {
   const doing = useDoing()
   const save = () => doing.run(async () => {
-    await change("POST", "/admin/balance", { auto: turnOn })
+    await change("POST", "/admin/balance", { auto: turnOn } satisfies AutoBalanceRequest)
     onClose()
   })
   const action = turnOn ? "Turn on" : "Turn off"

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
-import type { Balance } from "../net/balance.ts"
 import { useLive } from "../net/live.ts"
+import type { Balance } from "../net/stream_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Facts } from "../parts/facts.tsx"
 import { Notice } from "../parts/notice.tsx"

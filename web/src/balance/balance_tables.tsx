@@ -1,4 +1,4 @@
-import type { Balance, NodeLoad } from "../net/balance.ts"
+import type { Balance, NodeLoad } from "../net/stream_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Table } from "../parts/table.tsx"
 import { bytesText } from "../text/time.ts"

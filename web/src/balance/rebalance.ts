@@ -1,4 +1,4 @@
-import type { BalanceStep } from "../net/balance.ts"
+import type { BalanceStep } from "../net/stream_api.ts"
 import { roughly } from "../text/duration.ts"
 import { count } from "../text/time.ts"
 

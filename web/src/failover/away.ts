@@ -1,4 +1,4 @@
-import type { Event, Instance } from "../net/container.ts"
+import type { Event, Instance } from "../net/container_api.ts"
 
 /** An instance that was taken from a silent node and has not been there since. */
 export interface Away {

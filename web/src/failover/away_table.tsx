@@ -1,12 +1,12 @@
 import { useState } from "preact/hooks"
 import { MoveDialog } from "../instances/move_dialog.tsx"
-import type { Event, Instances, NodeRow } from "../net/container.ts"
+import type { Event, InstanceList, Node } from "../net/container_api.ts"
 import { Table } from "../parts/table.tsx"
 import type { Away } from "./away.ts"
 import { awayFrom } from "./away.ts"
 
 /** What a failover moved away, each with the way back. */
-export function AwayTable({ events, instances, nodes }: { events: Event[], instances: Instances, nodes: NodeRow[] }) {
+export function AwayTable({ events, instances, nodes }: { events: Event[], instances: InstanceList, nodes: Node[] }) {
   const [moving, setMoving] = useState<Away>()
   const canTake = (name: string) => nodes.some(node => node.name === name && node.reachable && !node.fenced)
   return <>

@@ -1,6 +1,7 @@
-import type { Event, Failover, Instances, NodeRow, Ready, Settings } from "../net/container.ts"
+import type { EventList, FailoverList, InstanceList, NodeList, Readiness, Settings } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
 import { Empty, Notice } from "../parts/notice.tsx"
+import { prose } from "../parts/prose.tsx"
 import { AwayTable } from "./away_table.tsx"
 import { Handovers } from "./handovers.tsx"
 import { Incidents } from "./incidents.tsx"
@@ -12,7 +13,7 @@ import { SettingsForm } from "./settings_form.tsx"
 function Warnings({ warnings }: { warnings: string[] }) {
   if (warnings.length === 0) return null
   return <Notice tone="wait" title="Failover warnings">
-    <ul>{warnings.map(warning => <li>{warning}</li>)}</ul>
+    <ul>{warnings.map(warning => <li>{prose(warning)}</li>)}</ul>
   </Notice>
 }
 
@@ -25,12 +26,12 @@ function UnfencedDrives({ drives }: { drives: string[] }) {
 }
 
 /** Everything about what happens when a node drops out: what is going on, then what is set, then what was. */
-export function FailoverPage({ ready }: { ready: Ready }) {
+export function FailoverPage({ ready }: { ready: Readiness }) {
   const settings = useLive<Settings>("/v1/settings/failover")
-  const nodes = useLive<{ nodes: NodeRow[] }>("/v1/nodes")
-  const instances = useLive<Instances>("/v1/instances")
-  const failovers = useLive<{ failovers: Failover[] }>("/v1/failovers")
-  const events = useLive<{ events: Event[] }>("/v1/events?limit=1000", 2000)
+  const nodes = useLive<NodeList>("/v1/nodes")
+  const instances = useLive<InstanceList>("/v1/instances")
+  const failovers = useLive<FailoverList>("/v1/failovers")
+  const events = useLive<EventList>("/v1/events?limit=1000", 2000)
   return <>
     <h1>Failover</h1>
     {settings.data && <Warnings warnings={settings.data.warnings} />}

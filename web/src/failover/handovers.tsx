@@ -1,4 +1,4 @@
-import type { Instances, Leaving } from "../net/container.ts"
+import type { InstanceList, LeavingRun } from "../net/container_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Table } from "../parts/table.tsx"
 import { rounded } from "../text/duration.ts"
@@ -12,12 +12,12 @@ interface Wait {
   why: string
 }
 
-function timeLeft(run: Leaving | undefined): string {
+function timeLeft(run: LeavingRun | undefined): string {
   return run?.safe_in ? rounded(run.safe_in) : ""
 }
 
 /** Who waits for a node, above all for its own old copy, and who is still on the way out. */
-function waitsOf({ instances, leaving }: Instances): Wait[] {
+function waitsOf({ instances, leaving }: InstanceList): Wait[] {
   const oldCopy = (id: string) => leaving.findLast(run => run.id === id && run.safe_in !== null)
   const waiting = instances.filter(one => one.node === null && one.desired === "running")
   return [
@@ -28,7 +28,7 @@ function waitsOf({ instances, leaving }: Instances): Wait[] {
   ]
 }
 
-export function Handovers({ instances }: { instances: Instances }) {
+export function Handovers({ instances }: { instances: InstanceList }) {
   return <Table caption="Handovers in progress" rows={waitsOf(instances)}
     keyOf={wait => wait.key} empty="No instances are waiting or moving."
     columns={[
@@ -36,6 +36,6 @@ export function Handovers({ instances }: { instances: Instances }) {
       { title: "state", show: wait => wait.state === "waits"
         ? <Badge tone="wait">waiting for a node</Badge> : <Badge tone="plain">leaving {wait.on}</Badge> },
       { title: "time left", kind: "number", show: wait => wait.left },
-      { title: "reason", kind: "wide", show: wait => wait.why },
+      { title: "reason", kind: "prose", show: wait => wait.why },
     ]} />
 }

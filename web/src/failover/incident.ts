@@ -1,4 +1,4 @@
-import type { Failover } from "../net/container.ts"
+import type { Failover } from "../net/container_api.ts"
 import { parseDuration, roughly } from "../text/duration.ts"
 import { count } from "../text/time.ts"
 
@@ -10,6 +10,7 @@ export interface Step {
 
 /** An incident in the order in which it went. */
 export function stepsOf(failover: Failover): Step[] {
+  if (failover.unreachable_at === null) return []
   const flagged = Date.parse(failover.unreachable_at)
   const silent = parseDuration(failover.silent_before) ?? 0
   const steps: Step[] = [

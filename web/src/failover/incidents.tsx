@@ -1,4 +1,4 @@
-import type { Failover } from "../net/container.ts"
+import type { Failover } from "../net/container_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { roughly } from "../text/duration.ts"
 import { clockText } from "../text/time.ts"
@@ -6,7 +6,7 @@ import { stepsOf } from "./incident.ts"
 
 function Incident({ failover }: { failover: Failover }) {
   const steps = stepsOf(failover)
-  const began = steps[0]!.at
+  const began = steps[0]?.at ?? 0
   return <li class="incident">
     <h3>Node {failover.node} {failover.back_at === null && <Badge tone="bad">still unreachable</Badge>}</h3>
     <ol class="steps">

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
 import { ask } from "../net/ask.ts"
-import type { NodeRow, Rehearsal } from "../net/container.ts"
+import type { Node, Rehearsal } from "../net/container_api.ts"
 import { linkTo } from "../net/route.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -21,13 +21,13 @@ function Outcome({ node, quorum, noticed_in, instances }: Rehearsal) {
         { title: "instance", kind: "name", show: ({ id }) => <a href={linkTo("instances", id)}>{id}</a> },
         { title: "new node", show: ({ to }) => to ?? <Badge tone="bad">none</Badge> },
         { title: "starts within", kind: "number", show: instance => instance.in && rounded(instance.in) },
-        { title: "reason", kind: "wide", show: ({ why }) => why },
+        { title: "reason", kind: "prose", show: ({ why }) => why },
       ]} />
   </>
 }
 
 /** What would come of it if a node died now, as the scheduler decides it. Nothing is changed. */
-export function RehearsalForm({ nodes }: { nodes: NodeRow[] }) {
+export function RehearsalForm({ nodes }: { nodes: Node[] }) {
   const [node, setNode] = useState(nodes[0]?.name ?? "")
   const [outcome, setOutcome] = useState<Rehearsal>()
   const doing = useDoing()

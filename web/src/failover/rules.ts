@@ -1,4 +1,4 @@
-import type { Settings } from "../net/container.ts"
+import type { Settings } from "../net/container_api.ts"
 import { durationText, parseDuration } from "../text/duration.ts"
 
 export const DURATIONS = ["probe_interval", "fence_timeout", "node_timeout", "stop_grace"] as const

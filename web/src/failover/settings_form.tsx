@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { Settings } from "../net/container.ts"
+import type { FailoverSettingsChange, Settings } from "../net/container_api.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Notice } from "../parts/notice.tsx"
 import type { Draft, FieldName } from "./rules.ts"
@@ -27,13 +27,13 @@ function DurationField({ name, value, broken, onInput }: {
 }
 
 /** The graces that differ from `stop_grace`. An edited `stop_grace` also applies to stacks with the compose defaults. */
-function otherGraces({ graces, stop_grace, compose_stop_grace = stop_grace }: Settings, edited: Partial<Draft>): Settings["graces"] {
+function otherGraces({ graces, stop_grace, compose_stop_grace }: Settings, edited: Partial<Draft>): Settings["graces"] {
   if (compose_stop_grace === stop_grace || edited.stop_grace !== undefined) return graces
   return [...graces, { service: "Stacks with the compose defaults", stop_grace: compose_stop_grace }]
 }
 
 function draftOf({ probe_interval, fence_timeout, node_timeout, stop_grace, drive_timeout, handover }: Settings): Draft {
-  return { probe_interval, fence_timeout, node_timeout, stop_grace, handover, ...drive_timeout !== undefined && { drive_timeout } }
+  return { probe_interval, fence_timeout, node_timeout, stop_grace, handover, drive_timeout }
 }
 
 /** The settings in force, to be edited; the drawing below shows what is typed before it is saved. */
@@ -51,7 +51,7 @@ export function SettingsForm({ settings: heard }: { settings: Settings }) {
   const save = (event: Event) => {
     event.preventDefault()
     void doing.run(async () => {
-      setSaved(await change<Settings>("PUT", "/v1/settings/failover", edited))
+      setSaved(await change<Settings>("PUT", "/v1/settings/failover", edited satisfies FailoverSettingsChange))
       setEdited({})
     })
   }

@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks"
-import type { Config } from "../net/files.ts"
+import type { WholeConfig } from "../net/container.ts"
 import { keep, pathOfFile, textOfBase64 } from "../net/files.ts"
 import { useLive } from "../net/live.ts"
 import { go, linkTo } from "../net/route.ts"
@@ -13,7 +13,7 @@ import { RemoveFileDialog } from "./remove_dialog.tsx"
 import { Users } from "./users.tsx"
 
 /** Shows the newest text, but for what somebody is changing here: that stays as it is until it is saved. */
-function ConfigForm({ config, text }: { config: Config, text: string }) {
+function ConfigForm({ config, text }: { config: WholeConfig, text: string }) {
   const [begun, setBegun] = useState({ text, version: config.version })
   const [edited, setEdited] = useState(text)
   const doing = useDoing()
@@ -45,7 +45,7 @@ function ConfigForm({ config, text }: { config: Config, text: string }) {
 
 export function ConfigPage({ name }: { name: string }) {
   const [asked, setAsked] = useState<"replace" | "remove">()
-  const { data: config, error, refresh } = useLive<Config>(pathOfFile("config", name))
+  const { data: config, error, refresh } = useLive<WholeConfig>(pathOfFile("config", name))
   const text = config && textOfBase64(config.base64)
   return <>
     <header class="bar">

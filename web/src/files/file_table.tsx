@@ -1,5 +1,6 @@
 import { useState } from "preact/hooks"
-import type { FileKind, KeptFile } from "../net/files.ts"
+import type { ConfigList, File, SecretList } from "../net/container_api.ts"
+import type { FileKind } from "../net/files.ts"
 import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
 import { Empty } from "../parts/notice.tsx"
@@ -9,14 +10,14 @@ import { KeepDialog } from "./keep_dialog.tsx"
 import { RemoveFileDialog } from "./remove_dialog.tsx"
 import { Users } from "./users.tsx"
 
-type Asked = { what: "create" } | { what: "replace" | "remove", file: KeptFile }
+type Asked = { what: "create" } | { what: "replace" | "remove", file: File }
 
 const TITLES = { config: "Configs", secret: "Secrets" }
 
 /** All configs, or all secrets. A config is changed on a page of its own, where its text is. */
 export function FileTable({ kind }: { kind: FileKind }) {
   const [asked, setAsked] = useState<Asked>()
-  const { data, error, refresh } = useLive<Record<string, KeptFile[]>>(`/v1/${kind}s`)
+  const { data, error, refresh } = useLive<Partial<ConfigList & SecretList>>(`/v1/${kind}s`)
   const close = () => {
     setAsked(undefined)
     refresh()

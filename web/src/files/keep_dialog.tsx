@@ -1,12 +1,13 @@
 import { useState } from "preact/hooks"
+import type { File } from "../net/container_api.ts"
 import { keep } from "../net/files.ts"
-import type { FileKind, KeptFile } from "../net/files.ts"
+import type { FileKind } from "../net/files.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 import { ContentField } from "./content_field.tsx"
 
 /** Makes a config or secret; `file`: gives that one another text. */
-export function KeepDialog({ kind, file, onClose }: { kind: FileKind, file?: KeptFile | undefined, onClose: () => void }) {
+export function KeepDialog({ kind, file, onClose }: { kind: FileKind, file?: File | undefined, onClose: () => void }) {
   const [name, setName] = useState(file?.name ?? "")
   const [content, setContent] = useState<Uint8Array>(new Uint8Array())
   const doing = useDoing()

@@ -1,14 +1,14 @@
 import { useState } from "preact/hooks"
-import type { Instance, NodeRow } from "../net/container.ts"
+import type { Instance, NodeList, Service } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { Service } from "../net/network.ts"
 import { linkTo } from "../net/route.ts"
 import { Addresses, BackendState, HealthyBackends, VirtualIps } from "../network/service_parts.tsx"
 import { Facts } from "../parts/facts.tsx"
-import { Empty } from "../parts/notice.tsx"
+import { Empty, Notice } from "../parts/notice.tsx"
+import { stateOf } from "../status/condition.ts"
 import { ageText, agoText } from "../text/time.ts"
 import { HealthChecks } from "./health.tsx"
-import { InstanceState } from "./instance_state.tsx"
+import { instanceReason, InstanceState } from "./instance_state.tsx"
 import { Logs } from "./logs.tsx"
 import { MoveDialog } from "./move_dialog.tsx"
 
@@ -27,20 +27,21 @@ function NetworkFacts({ instance }: { instance: Instance }) {
 export function InstancePage({ id }: { id: string }) {
   const [isMoving, setMoving] = useState(false)
   const { data: instance, error } = useLive<Instance>(`/v1/instances/${encodeURIComponent(id)}`)
-  const nodes = useLive<{ nodes: NodeRow[] }>("/v1/nodes")
+  const nodes = useLive<NodeList>("/v1/nodes")
+  const reason = instance && instanceReason(instance)
   return <>
     <header class="bar">
       <h1><a href={linkTo("instances")}>Instances</a> / {id}</h1>
       <button disabled={!instance || !nodes.data} onClick={() => setMoving(true)}>Move …</button>
     </header>
+    {instance && reason && <Notice tone={stateOf(instance) === "failed" ? "bad" : "wait"}>{reason}</Notice>}
     {instance ? <Facts facts={[
       ["state", <InstanceState instance={instance} />],
-      ["reason", instance.why],
       ["node", instance.node && <a href={linkTo("nodes", instance.node)}>{instance.node}</a>],
       ["stack", <a href={linkTo("stacks", instance.stack)}>{instance.stack}</a>],
       ["image", instance.image && <code>{instance.image}</code>],
       ["age", instance.placed_at && ageText(instance.placed_at)],
-      ["restarts", instance.total_restarts ?? instance.restarts],
+      ["restarts", instance.total_restarts],
       ["last crash", instance.oom_killed ? "out of memory" : null],
       ["exit code", instance.exit_code],
       ["container", instance.container && <code>{instance.container.slice(0, 12)}</code>],

@@ -1,11 +1,20 @@
-import type { Instance } from "../net/container.ts"
-import type { Tone } from "../parts/badge.tsx"
+import type { Instance, Verdict } from "../net/container_api.ts"
 import { Badge } from "../parts/badge.tsx"
+import { stateOf, VERDICT_TONES } from "../status/condition.ts"
 
-const TONES: Record<string, Tone> = {
-  running: "good", completed: "plain", stopped: "plain", failed: "bad", unhealthy: "bad",
+const CAUSES: Record<NonNullable<Verdict["cause"]>, string> = {
+  exited: "exited", unhealthy: "unhealthy", crash_loop: "crash loop", cannot_start: "cannot start", unplaced: "unplaced",
+}
+
+export function instanceStateText(instance: Instance): string {
+  if (instance.verdict?.cause) return CAUSES[instance.verdict.cause]
+  return instance.verdict?.state === "unknown" ? "unknown" : instance.state
+}
+
+export function instanceReason({ verdict, why }: Instance): string | null {
+  return verdict?.cause ? verdict.why : why
 }
 
 export function InstanceState({ instance }: { instance: Instance }) {
-  return <Badge tone={TONES[instance.state] ?? "wait"}>{instance.state}</Badge>
+  return <Badge tone={VERDICT_TONES[stateOf(instance)]}>{instanceStateText(instance)}</Badge>
 }

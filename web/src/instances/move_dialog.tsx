@@ -1,18 +1,18 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { Instance, NodeRow } from "../net/container.ts"
+import type { Instance, InstanceMove, Node } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 
-function whyNot(node: NodeRow): string {
+function whyNot(node: Node): string {
   if (!node.reachable) return " (unreachable)"
   return node.availability === "active" ? "" : ` (${node.availability})`
 }
 
 /** Has an instance run elsewhere, after telling what that stops. */
 export function MoveDialog({ instance: listed, nodes, to, onClose }: {
-  instance: Instance, nodes: NodeRow[], to?: string | undefined, onClose: () => void
+  instance: Instance, nodes: Node[], to?: string | undefined, onClose: () => void
 }) {
   const path = `/v1/instances/${encodeURIComponent(listed.id)}`
   const instance = useLive<Instance>(path).data ?? listed // It alone says who goes along.
@@ -23,7 +23,7 @@ export function MoveDialog({ instance: listed, nodes, to, onClose }: {
   const together = (instance.moves_with ?? []).filter(id => id !== instance.id)
 
   const move = () => doing.run(async () => {
-    await change("POST", `${path}/move`, { to: target, leave_volumes: leavesVolumes })
+    await change("POST", `${path}/move`, { to: target, leave_volumes: leavesVolumes } satisfies InstanceMove)
     onClose()
   })
   return <Dialog title={`Move ${instance.id}`} action="Move" isReady={target !== ""} doing={doing} onAgree={move} onClose={onClose}>

@@ -1,4 +1,4 @@
-import type { LogRecord } from "../net/operations.ts"
+import type { LogRecord } from "../net/container_api.ts"
 import { visibleLine } from "../text/visible.ts"
 
 // These limits bound the tab's memory and keep the layout fast, however much the containers write.

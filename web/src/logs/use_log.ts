@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useState } from "preact/hooks"
 import { AskError } from "../net/ask.ts"
+import type { LogRecord } from "../net/container_api.ts"
 import { readJsonLines } from "../net/json_lines.ts"
-import type { LogRecord } from "../net/operations.ts"
 import type { LogLine } from "./log_buffer.ts"
 import { LogBuffer } from "./log_buffer.ts"
 

@@ -1,3 +1,4 @@
+import type { Error as ErrorResponse } from "./container_api.ts"
 import { noteTokenWanted, tokenHeader } from "./token.ts"
 
 // One question to the node that served this page. Nothing else is ever asked.
@@ -62,7 +63,7 @@ export async function fetchFrom(path: string, question: Question = {}): Promise<
 export async function failureOf(answer: Response): Promise<AskError> {
   const text = await answer.text()
   try {
-    const body = JSON.parse(text) as { message?: string }
+    const body = JSON.parse(text) as Partial<ErrorResponse>
     return new AskError(answer.status, body.message ?? text, body)
   } catch {
     return new AskError(answer.status, text.trim() || `The request failed with HTTP status ${answer.status}.`)

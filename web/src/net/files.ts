@@ -1,19 +1,8 @@
 // The configs and secrets that a container cluster keeps: docs/reference/container-api.md.
 import { change } from "./ask.ts"
+import type { FileContent, FileResult } from "./container_api.ts"
 
 export type FileKind = "config" | "secret"
-
-export interface KeptFile {
-  name: string
-  version: number
-  changed_at: string
-  used_by: string[] // Services: STACK.SERVICE.
-}
-
-/** A secret's text is never told. */
-export interface Config extends KeptFile {
-  base64: string
-}
 
 export function pathOfFile(kind: FileKind, name: string): string {
   return `/v1/${kind}s/${encodeURIComponent(name)}`
@@ -40,6 +29,7 @@ export function textOfBase64(base64: string): string | undefined {
 
 /** Makes a new one, or replaces the one that is there; what uses that starts anew. Returns its version. */
 export async function keep(kind: FileKind, name: string, bytes: Uint8Array, isNew: boolean): Promise<number> {
-  const kept = await change<{ version: number }>(isNew ? "POST" : "PUT", pathOfFile(kind, name), { base64: encodeBase64(bytes) })
+  const kept = await change<Required<FileResult>>(isNew ? "POST" : "PUT", pathOfFile(kind, name),
+    { base64: encodeBase64(bytes) } satisfies FileContent)
   return kept.version
 }

@@ -31,6 +31,7 @@ export interface Live<T> {
   data: T | undefined // What was answered last, also while the node is lost.
   error: string | undefined // Why there is none, if the node answered and refused.
   errorStatus: number | undefined // The HTTP status of that refusal.
+  staleSince: number | undefined // If the last request got no response: the time of the response before it.
   refresh: () => void
 }
 
@@ -39,26 +40,30 @@ const isVisible = () => document.visibilityState === "visible"
 /** Asks again and again while somebody looks; rarely if answers take their time. What another path said stays until
  * there is an answer to this one. */
 export function useLive<T>(path: string, everyMs = 1000, timeoutMs?: number): Live<T> {
-  const [state, setState] = useState<{ data?: T, error?: string, errorStatus?: number }>({})
+  const [state, setState] = useState<{ data?: T, error?: string, errorStatus?: number, staleSince?: number }>({})
   const wake = useRef<() => void>(() => {})
 
   useEffect(() => {
     const ended = new AbortController()
     const run = async () => {
+      let respondedAt = Date.now()
       while (!ended.signal.aborted) {
         const began = Date.now()
+        let isLost = false
         try {
           const data = await ask<T>(path, { signal: ended.signal, patienceMs: timeoutMs })
           note(true)
           setState({ data })
         } catch (error) {
           if (ended.signal.aborted) return
-          const isLost = error instanceof AskError && error.status === 0
+          isLost = error instanceof AskError && error.status === 0
           note(!isLost)
           const errorStatus = error instanceof AskError ? error.status : undefined
-          if (!isLost) setState({ error: (error as Error).message, errorStatus })
+          if (isLost) setState(old => ({ ...old, staleSince: respondedAt }))
+          else setState({ error: (error as Error).message, errorStatus })
         }
-        const pause = Math.max(everyMs, 5 * (Date.now() - began))
+        if (!isLost) respondedAt = Date.now()
+        const pause = isLost ? everyMs : Math.max(everyMs, 5 * (Date.now() - began))
         await new Promise<void>(resolve => {
           const timer = setTimeout(() => isVisible() && resolve(), pause)
           wake.current = () => {
@@ -79,5 +84,5 @@ export function useLive<T>(path: string, everyMs = 1000, timeoutMs?: number): Li
   }, [path, everyMs, timeoutMs])
 
   const refresh = useCallback(() => wake.current(), [])
-  return { data: state.data, error: state.error, errorStatus: state.errorStatus, refresh }
+  return { data: state.data, error: state.error, errorStatus: state.errorStatus, staleSince: state.staleSince, refresh }
 }

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
+import type { Cluster, FloatingIp, NetworkList, NetworkStatus, Service, ServiceList } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { FloatingIp, Network, NetworkStatus, Service } from "../net/network.ts"
 import { linkTo } from "../net/route.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Facts } from "../parts/facts.tsx"
@@ -11,7 +11,7 @@ import { BackendTable, NetworkTable, ServiceTable, TunnelTable } from "./network
 const NETWORK_FORMAT_LEVEL = 6
 
 function OffNotice() {
-  const { data } = useLive<{ format_level: number }>("/v1/cluster")
+  const { data } = useLive<Cluster>("/v1/cluster")
   if (!data) return null
   return <Notice tone="wait" title="The cluster network is off. ">
     {data.format_level < NETWORK_FORMAT_LEVEL && <>
@@ -53,7 +53,7 @@ function searchedTexts({ id, networks, ports, backends }: Service): (string | nu
 
 function Services() {
   const [search, setSearch] = useState("")
-  const { data, error } = useLive<{ services: Service[] }>("/v1/services")
+  const { data, error } = useLive<ServiceList>("/v1/services")
   const services = data?.services.filter(service => matches(search, searchedTexts(service).join(" ")))
   return <section>
     <header class="bar">
@@ -70,7 +70,7 @@ function Services() {
 
 export function NetworkPage() {
   const { data: status, error } = useLive<NetworkStatus>("/v1/network")
-  const networks = useLive<{ networks: Network[] }>("/v1/networks")
+  const networks = useLive<NetworkList>("/v1/networks")
   // A tunnel has no meaningful state while nothing uses the network.
   const isUsed = status?.enabled || status?.floating_ip || networks.data?.networks.length
   return <>

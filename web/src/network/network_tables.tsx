@@ -1,4 +1,4 @@
-import type { Network, Service, TunnelNode } from "../net/network.ts"
+import type { Network, Service, TunnelNode } from "../net/container_api.ts"
 import { linkTo } from "../net/route.ts"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -16,7 +16,7 @@ export function TunnelTable({ nodes }: { nodes: TunnelNode[] }) {
       { title: "tunnel", show: node => <Badge tone={TUNNEL_TONES[node.state]}>{node.state}</Badge> },
       { title: "cannot reach", kind: "wide", show: node => node.unreached.join(", ") },
       { title: "blocked ports", kind: "wide", show: node => node.blocked_ports.join(", ") },
-      { title: "problem", kind: "wide", show: node => node.problem },
+      { title: "problem", kind: "prose", show: node => node.problem },
     ]} />
 }
 

@@ -1,12 +1,14 @@
-import type { Backend, Service, ServicePort } from "../net/network.ts"
+import type { Service, ServiceBackend, ServicePort } from "../net/container_api.ts"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
+import { SEVERITY_TONES } from "../status/condition.ts"
+import { useStatus } from "../status/use_status.ts"
 
-const BACKEND_TONES: Record<Backend["state"], Tone> = {
+const BACKEND_TONES: Record<ServiceBackend["state"], Tone> = {
   serving: "good", unhealthy: "bad", suspect: "wait", starting: "wait", fenced: "bad",
 }
 
-export function BackendState({ backend }: { backend: Backend }) {
+export function BackendState({ backend }: { backend: ServiceBackend }) {
   return <Badge tone={BACKEND_TONES[backend.state]}>{backend.state}</Badge>
 }
 
@@ -23,11 +25,12 @@ export function VirtualIps({ service }: { service: Service }) {
   return <Addresses addresses={Object.fromEntries(entries)} />
 }
 
+/** The count has a color only if the node reports a problem of the service. */
 export function HealthyBackends({ service }: { service: Service }) {
+  const problem = useStatus()?.problems.find(({ kind, subject }) => kind.startsWith("service-") && subject === service.id)
   if (!service.cluster_network) return null
-  const { healthy, backends } = service
-  const tone = backends.length === 0 ? "plain" : healthy === 0 ? "bad" : healthy < backends.length ? "wait" : "good"
-  return <Badge tone={tone}>{healthy} of {backends.length}</Badge>
+  const text = service.backends.length === 0 ? "none" : `${service.healthy} of ${service.backends.length}`
+  return problem ? <Badge tone={SEVERITY_TONES[problem.severity]}>{text}</Badge> : <>{text}</>
 }
 
 function portText({ host_ip, published, target, protocol }: ServicePort): string {

@@ -1,5 +1,5 @@
-import type { NodeRow } from "../net/container.ts"
+import type { Node } from "../net/container_api.ts"
 
-export function drivesText(drives: NodeRow["drives"]): string {
+export function drivesText(drives: Node["drives"]): string {
   return Object.entries(drives).map(([name, drive]) => name + (drive.replicated ? " (replicated)" : "")).join(", ")
 }

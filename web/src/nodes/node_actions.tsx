@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact"
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { NodeRow } from "../net/container.ts"
+import type { DownConfirmation, Node, NodeChange } from "../net/container_api.ts"
 import { go } from "../net/route.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
@@ -17,7 +17,7 @@ interface Action {
 }
 
 const pathOf = (name: string) => `/v1/nodes/${encodeURIComponent(name)}`
-const set = (body: object) => (name: string) => change("PUT", pathOf(name), body)
+const set = (body: NodeChange) => (name: string) => change("PUT", pathOf(name), body)
 
 const DRAIN: Action = { title: "Drain", button: "Drain", run: set({ availability: "drained" }),
   tells: "All instances on this node stop and move to other nodes. The node gets no new instances until you activate it." }
@@ -26,7 +26,7 @@ const PAUSE: Action = { title: "Pause", button: "Pause", run: set({ availability
 const ACTIVATE: Action = { title: "Activate", button: "Activate", run: set({ availability: "active" }),
   tells: "The node can get new instances again. Instances that moved to other nodes do not move back automatically." }
 const CONFIRM_DOWN: Action = { title: "Confirm down", button: "Confirm that the node is down", isDanger: true, confirms: true,
-  run: name => change("POST", `${pathOf(name)}/confirm-down`, { confirm: name }),
+  run: name => change("POST", `${pathOf(name)}/confirm-down`, { confirm: name } satisfies DownConfirmation),
   tells: "The cluster stops waiting for this node's containers and starts their replacements. Check first that the machine is powered off. " +
     "If the containers are still running, two copies will write to the same drive." }
 const REMOVE: Action = { title: "Remove", button: "Remove permanently", isDanger: true, confirms: true,
@@ -36,12 +36,12 @@ const REMOVE: Action = { title: "Remove", button: "Remove permanently", isDanger
   },
   tells: "The node leaves the cluster permanently, and its instances move to other nodes. To use the machine again, join it as a new node." }
 
-function actionsFor(node: NodeRow): Action[] {
+function actionsFor(node: Node): Action[] {
   const own = node.availability === "active" ? [DRAIN, PAUSE] : node.availability === "paused" ? [ACTIVATE, DRAIN] : [ACTIVATE]
   return [...own, ...(node.reachable ? [] : [CONFIRM_DOWN]), REMOVE]
 }
 
-export function NodeActions({ node }: { node: NodeRow }) {
+export function NodeActions({ node }: { node: Node }) {
   const [action, setAction] = useState<Action>()
   const [typed, setTyped] = useState("")
   const doing = useDoing()

@@ -1,9 +1,10 @@
 import { InstanceTable } from "../instances/instance_table.tsx"
-import type { NodeDetails } from "../net/container.ts"
+import type { WholeNode } from "../net/container.ts"
 import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
 import { Facts } from "../parts/facts.tsx"
 import { Empty } from "../parts/notice.tsx"
+import { prose } from "../parts/prose.tsx"
 import { NodeUsage } from "../stats/usage.tsx"
 import { rounded } from "../text/duration.ts"
 import { agoText, bytesText } from "../text/time.ts"
@@ -11,13 +12,13 @@ import { drivesText } from "./drives.ts"
 import { NodeActions } from "./node_actions.tsx"
 import { NodeState } from "./node_state.tsx"
 
-function guardText({ guard, guard_stops_in }: NodeDetails): string {
+function guardText({ guard, guard_stops_in }: WholeNode): string {
   if (!guard) return "not running, so this node cannot run instances that write to a replicated drive"
   return guard_stops_in ? `running; stops containers in ${rounded(guard_stops_in)} unless quorum is confirmed again` : "running"
 }
 
 export function NodePage({ name }: { name: string }) {
-  const { data: node, error } = useLive<NodeDetails>(`/v1/nodes/${encodeURIComponent(name)}`)
+  const { data: node, error } = useLive<WholeNode>(`/v1/nodes/${encodeURIComponent(name)}`)
   return <>
     <header class="bar">
       <h1><a href={linkTo("nodes")}>Nodes</a> / {name}</h1>
@@ -26,7 +27,7 @@ export function NodePage({ name }: { name: string }) {
     {node ? <>
       <Facts facts={[
         ["status", <NodeState node={node} />],
-        ["problem", node.problem],
+        ["problem", prose(node.problem)],
         ["role", node.leader ? `${node.role}, leader` : node.role],
         ["availability", node.availability],
         ["last probe response", agoText(node.last_probe)],

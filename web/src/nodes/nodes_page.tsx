@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks"
-import type { NodeRow } from "../net/container.ts"
+import type { NodeList } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
 import { Empty, Notice } from "../parts/notice.tsx"
@@ -13,7 +13,7 @@ import { takeRemovalWarnings } from "./removal.ts"
 import { StorageStatus } from "./storage_status.tsx"
 
 export function NodesPage() {
-  const { data, error } = useLive<{ nodes: NodeRow[], warnings: string[] }>("/v1/nodes")
+  const { data, error } = useLive<NodeList>("/v1/nodes")
   const [ofRemoval] = useState(takeRemovalWarnings)
   const warnings = [...new Set([...ofRemoval, ...data?.warnings ?? []])]
   return <>
@@ -28,7 +28,7 @@ export function NodesPage() {
         { title: "instances", kind: "number", show: node => node.instance_count },
         { title: "last probe", kind: "number", show: node => agoText(node.last_probe) },
         { title: "drives", show: node => drivesText(node.drives) },
-        { title: "problem", kind: "wide", show: node => node.problem },
+        { title: "problem", kind: "prose", show: node => node.problem },
       ]} /> : <Empty error={error} />}
     {data && <StorageStatus />}
     {data && <DriveTable />}

@@ -1,3 +1,5 @@
+import type { StorageResponse } from "../net/container.ts"
+import type { StorageDisk } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -7,44 +9,18 @@ import { Table } from "../parts/table.tsx"
 import { Warnings } from "../parts/warnings.tsx"
 import { bytesText } from "../text/time.ts"
 
-interface Usage {
-  total_bytes: number | null
-  used_bytes: number | null
-}
-
-interface Disk extends Usage {
-  device: string
-  kernel_name?: string | null
-  path?: string | null
-  serial?: string | null
-  osd: string | null
-  state: string
-}
-
-interface Storage extends Usage {
-  configured: true
-  state: string
-  summary: string
-  rebuilt_percent: number | null
-  hosts: { node: string, monitor: string, metadata_server: string, disks: Disk[] }[]
-  pending: string[]
-  problems: { node: string, text: string }[]
-  warnings: string[]
-  ceph_health: string[]
-}
-
 /** Each request runs three of Ceph's programs, which wait for their timeouts if Ceph is down. */
 const EVERY_MS = 5000
 const TIMEOUT_MS = 30_000
 const TONES: Record<string, Tone> = { up: "good", adding: "wait", removing: "wait", down: "bad" }
 
-function usageText({ used_bytes, total_bytes }: Usage): string {
+function usageText({ used_bytes, total_bytes }: Pick<StorageDisk, "used_bytes" | "total_bytes">): string {
   return used_bytes === null || total_bytes === null ? "" : `${bytesText(used_bytes)} of ${bytesText(total_bytes)}`
 }
 
 /** The storage on the nodes' own disks. Shows nothing if the cluster has none or the node lacks the route. */
 export function StorageStatus() {
-  const { data } = useLive<Storage | { configured: false }>("/v1/storage", EVERY_MS, TIMEOUT_MS)
+  const { data } = useLive<StorageResponse>("/v1/storage", EVERY_MS, TIMEOUT_MS)
   if (!data?.configured) return null
   const tone = data.state === "healthy" ? "good" : data.state === "unavailable" || data.state === "unknown" ? "bad" : "wait"
   const rows = data.hosts.flatMap(host => host.disks.map((disk, index) => ({ ...disk, host, key: `${host.node}/${index}` })))

@@ -1,7 +1,10 @@
 import type { ComponentChildren } from "preact"
 import { useEffect, useRef } from "preact/hooks"
+import type { Live } from "../net/live.ts"
 import { useContact } from "../net/live.ts"
 import { linkTo, useRoute } from "../net/route.ts"
+import type { Condition } from "../status/condition.ts"
+import { conditionText, SEVERITY_TONES } from "../status/condition.ts"
 import { clockText } from "../text/time.ts"
 import { Badge } from "./badge.tsx"
 import { Notice } from "./notice.tsx"
@@ -12,11 +15,26 @@ export interface Place {
   title: string
 }
 
+function ConditionBadge({ status, isLost, lacksQuorum }: { status: Live<Condition>, isLost: boolean, lacksQuorum: boolean }) {
+  if (isLost) return <Badge tone="bad">not responding</Badge>
+  if (lacksQuorum) return <Badge tone="bad">no quorum</Badge>
+  if (!status.data) return <Badge tone={status.error ? "wait" : "plain"}>condition unknown</Badge>
+  return <Badge tone={SEVERITY_TONES[status.data.state]}>{conditionText(status.data)}</Badge>
+}
+
 /** What is around every page: which node it shows, whether that still answers, and the way to the others. */
-export function Frame({ node, state, places, at, children }: {
-  node: ComponentChildren, state: ComponentChildren, places: Place[], at: string, children: ComponentChildren
+export function Frame({ node, ready, status, lacksQuorum = false, places, at, children }: {
+  node: ComponentChildren
+  ready: { ready: boolean, reason?: string }
+  status: Live<Condition>
+  lacksQuorum?: boolean
+  places: Place[]
+  at: string
+  children: ComponentChildren
 }) {
-  const { lostSince } = useContact()
+  const contact = useContact()
+  const lostSince = status.staleSince ?? contact.lostSince // Other routes can respond while the status hangs.
+  const isLost = lostSince !== undefined
   const main = useRef<HTMLElement>(null)
   const route = useRoute().join("/")
   const shown = useRef(route)
@@ -37,16 +55,23 @@ export function Frame({ node, state, places, at, children }: {
     }}>Skip to content</a>
     <header class="top">
       <strong class="mark">Clouduler</strong>
-      <span class="node">{node} {lostSince === undefined ? state : <Badge tone="bad">not responding</Badge>}</span>
+      <a class="condition" href={linkTo("overview")}>
+        <span class="unseen">Cluster: </span><ConditionBadge status={status} isLost={isLost} lacksQuorum={lacksQuorum} />
+      </a>
+      <span class="node">{node}</span>
       <nav aria-label="Pages">
         {places.map(({ path, title }) =>
           <a href={linkTo(path)} aria-current={path === at ? "page" : undefined}>{title}</a>)}
       </nav>
     </header>
-    <main id="main" ref={main} tabIndex={-1}>
-      {lostSince !== undefined && <Notice tone="bad" title={`${location.host} is not responding.`}>
-        {" "}The data below is from {clockText(lostSince)}. Retrying automatically.
+    <main id="main" ref={main} tabIndex={-1} class={isLost || lacksQuorum ? "stale" : undefined}>
+      {isLost && <Notice tone="bad" title={`${location.host} is not responding.`}>
+        {" "}The information below is stale: it is from {clockText(lostSince)}. Retrying automatically.
       </Notice>}
+      {!isLost && lacksQuorum && <Notice tone="bad" title="This node has no quorum.">
+        {" "}The information below is stale. Other nodes may have newer information.
+      </Notice>}
+      {!isLost && !lacksQuorum && !ready.ready && <Notice tone="wait" title="This node is not ready: ">{ready.reason}</Notice>}
       <TokenForm />
       {children}
     </main>

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact"
-import { visible } from "../text/visible.ts"
+import { prose } from "./prose.tsx"
 
 /** Something to know before anything else on the page. */
 export function Notice({ tone, title, children }: {
@@ -9,7 +9,7 @@ export function Notice({ tone, title, children }: {
 }) {
   return <div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
     {title && <strong>{title}</strong>}
-    {visible(children)}
+    {prose(children)}
   </div>
 }
 

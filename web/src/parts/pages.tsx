@@ -1,11 +1,7 @@
 import { useState } from "preact/hooks"
+import type { StreamPage, TopicPage } from "../net/stream_api.ts"
 
 const PAGE = 200
-
-/** What a page of a list says of the next one. */
-export interface Page {
-  next_start_after?: string
-}
 
 export interface PagedList {
   prefix: string
@@ -28,7 +24,7 @@ export function usePages(): PagedList {
 }
 
 /** The way from page to page, if there are several. */
-export function Pages({ list, page }: { list: PagedList, page: Page | undefined }) {
+export function Pages({ list, page }: { list: PagedList, page: StreamPage | TopicPage | undefined }) {
   const next = page?.next_start_after
   if (list.began.length === 0 && next === undefined) return null
   return <nav class="actions" aria-label="Pagination">

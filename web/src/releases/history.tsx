@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
+import type { Rollback, RollbackResult, StackHistory, StackVersion } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { Changed, Version } from "../net/operations.ts"
 import { stackPath } from "../net/operations.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -15,11 +15,11 @@ import { OutcomeNotice } from "./outcome.tsx"
 import { causeText, imageChanges } from "./versions.ts"
 
 function RollbackDialog({ stack, current, target, onDone, onClose }: {
-  stack: string, current: Version | undefined, target: Version, onDone: (outcome: Outcome) => void, onClose: () => void
+  stack: string, current: StackVersion | undefined, target: StackVersion, onDone: (outcome: Outcome) => void, onClose: () => void
 }) {
   const doing = useDoing()
   const rollBack = () => doing.run(async () => {
-    const { warnings } = await change<Changed>("POST", `${stackPath(stack)}/rollback`, { version: target.version })
+    const { warnings } = await change<RollbackResult>("POST", `${stackPath(stack)}/rollback`, { version: target.version } satisfies Rollback)
     onDone({ text: `Requested a rollback of ${stack} to version ${target.version}.`, warnings })
   })
   const changes = current ? imageChanges(current.images, target.images) : []
@@ -32,8 +32,8 @@ function RollbackDialog({ stack, current, target, onDone, onClose }: {
 }
 
 export function History({ stack }: { stack: string }) {
-  const { data, error, refresh } = useLive<{ versions: Version[] }>(`${stackPath(stack)}/history`, 2000)
-  const [target, setTarget] = useState<Version>()
+  const { data, error, refresh } = useLive<StackHistory>(`${stackPath(stack)}/history`, 2000)
+  const [target, setTarget] = useState<StackVersion>()
   const [outcome, setOutcome] = useState<Outcome>()
   const finish = (result: Outcome) => {
     setTarget(undefined)

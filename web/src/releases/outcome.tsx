@@ -1,4 +1,4 @@
-import type { VolumeOutcome } from "../net/volumes.ts"
+import type { VolumeOutcome } from "../net/container_api.ts"
 import { Notice } from "../parts/notice.tsx"
 import { Warnings } from "../parts/warnings.tsx"
 import { VolumeOutcomes } from "../volumes/volume_choices.tsx"

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { Changed } from "../net/operations.ts"
+import type { Scale, ServiceRestarted, ServiceScaled } from "../net/container_api.ts"
 import { servicePath } from "../net/operations.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
@@ -17,7 +17,7 @@ interface Props {
 export function RestartDialog({ stack, service, onDone, onClose }: Props) {
   const doing = useDoing()
   const restart = () => doing.run(async () => {
-    const { warnings } = await change<Changed>("POST", `${servicePath(stack, service)}/restart`)
+    const { warnings } = await change<ServiceRestarted>("POST", `${servicePath(stack, service)}/restart`)
     onDone({ text: `Requested a restart of ${stack}.${service}.`, warnings })
   })
   return <Dialog title={`Restart ${stack}.${service}`} action="Restart" isDanger doing={doing} onAgree={restart} onClose={onClose}>
@@ -37,8 +37,9 @@ export function ScaleDialog({ stack, service, replicas, onDone, onClose }: Props
   const doing = useDoing()
   const wanted = /^\d{1,9}$/.test(text.trim()) ? Number(text) : undefined
   const scale = () => doing.run(async () => {
-    const { warnings } = await change<Changed>("POST", `${servicePath(stack, service)}/scale`, { replicas: wanted })
-    onDone({ text: `Set ${stack}.${service} to ${count(wanted ?? 0, "replica")}.`, warnings })
+    if (wanted === undefined) return
+    const { warnings } = await change<ServiceScaled>("POST", `${servicePath(stack, service)}/scale`, { replicas: wanted } satisfies Scale)
+    onDone({ text: `Set ${stack}.${service} to ${count(wanted, "replica")}.`, warnings })
   })
   return <Dialog title={`Scale ${stack}.${service}`} action="Scale" isDanger={wanted !== undefined && wanted < replicas}
     isReady={wanted !== undefined && wanted !== replicas} doing={doing} onAgree={scale} onClose={onClose}>

@@ -1,24 +1,16 @@
 import { useEffect, useState } from "preact/hooks"
 import { AskError, change, isConflict } from "../net/ask.ts"
-import type { VolumeOutcome } from "../net/volumes.ts"
+import type { Deploy, DeployResult, Diagnostic } from "../net/container_api.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Notice } from "../parts/notice.tsx"
 import type { Choices } from "../volumes/volume_choices.tsx"
 import { choiceFields, VolumeChoices, VolumeOutcomes } from "../volumes/volume_choices.tsx"
 import { Difference } from "./difference.tsx"
 import { Editor } from "./editor.tsx"
-import type { ComposeMessage, Diagnostic } from "./messages.ts"
+import type { ComposeMessage } from "./messages.ts"
 import { locateMessages, parseVariables } from "./messages.ts"
 
-interface Result {
-  warnings: string[]
-  diagnostics?: Diagnostic[]
-  volumes?: VolumeOutcome[]
-  change?: string // Only in a preview.
-  refusal?: string
-}
-
-function Effects({ result: { change: preview, refusal, volumes } }: { result: Result }) {
+function Effects({ result: { change: preview, refusal, volumes } }: { result: DeployResult }) {
   if (refusal !== undefined) return <Notice tone="bad" title="The deploy would be refused: ">{refusal}</Notice>
   return <>
     {preview !== undefined && <Notice tone="good" title="Preview: ">
@@ -40,7 +32,7 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
   const [values, setValues] = useState("")
   const [messages, setMessages] = useState<ComposeMessage[]>([])
   const [isDone, setDone] = useState(false)
-  const [result, setResult] = useState<Result>()
+  const [result, setResult] = useState<DeployResult>()
   const [choices, setChoices] = useState<Choices>() // Undefined until a refusal.
   const doing = useDoing()
   const edit = (next: string) => {
@@ -55,8 +47,9 @@ export function DeployForm({ name, compose, variables, onDeployed }: {
     const given = parseVariables(values)
     if (!given) throw new Error("Each line under Variables must have the form NAME=VALUE or unset NAME.")
     try {
-      const answer = await change<Result>("PUT", `/v1/stacks/${encodeURIComponent(name)}`,
-        { compose: text, variables: given, keep_inputs: true, ...choiceFields(choices ?? {}), ...(isPreview ? { dry_run: true } : {}) })
+      const answer = await change<DeployResult>("PUT", `/v1/stacks/${encodeURIComponent(name)}`, {
+        compose: text, variables: given, keep_inputs: true, ...choiceFields(choices ?? {}), ...(isPreview ? { dry_run: true } : {}),
+      } satisfies Deploy)
       setMessages(locateMessages("warning", answer.warnings, answer.diagnostics))
       setResult(answer)
       if (answer.refusal !== undefined) setChoices(choices ?? {})

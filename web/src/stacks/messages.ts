@@ -1,16 +1,11 @@
+import type { Diagnostic } from "../net/container_api.ts"
+
 /** What the parser says of a compose file, with its place in it. */
 export interface ComposeMessage {
   line: number // 0: it is about the whole file.
   column: number
   severity: "error" | "warning"
   text: string
-}
-
-/** An item of `diagnostics` in the response to a deploy. */
-export interface Diagnostic extends ComposeMessage {
-  file: string // Empty for the file in the editor.
-  path: string
-  formatted: string // The same message as a line of `warnings` or of the error.
 }
 
 /** Gives each line of a response its position in the edited file, if a diagnostic has one. */

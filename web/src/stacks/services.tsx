@@ -1,20 +1,21 @@
 import { useState } from "preact/hooks"
-import type { Stack } from "../net/container.ts"
+import type { WholeStack } from "../net/container.ts"
+import type { ServiceList, StackService } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { Service } from "../net/network.ts"
 import { linkTo } from "../net/route.ts"
 import { HealthyBackends, PublishedPorts, VirtualIps } from "../network/service_parts.tsx"
-import { Badge } from "../parts/badge.tsx"
 import { Table } from "../parts/table.tsx"
 import type { Outcome } from "../releases/outcome.tsx"
 import { OutcomeNotice } from "../releases/outcome.tsx"
 import { RestartDialog, ScaleDialog } from "../releases/service_dialogs.tsx"
+import { needsAttention } from "../status/condition.ts"
+import { VerdictBadge } from "../status/verdict_badge.tsx"
 import { StartDialog, StopDialog } from "./stop_dialogs.tsx"
 
 type Action = { kind: "restart" | "stop" | "start", service: string } | { kind: "scale", service: string, replicas: number }
 
 function Buttons({ stack, service: { name, replicas, stopped }, onSelect }: {
-  stack: string, service: Stack["services"][number], onSelect: (action: Action) => void
+  stack: string, service: StackService, onSelect: (action: Action) => void
 }) {
   return <span class="row-actions">
     <a href={linkTo("stacks", stack, "logs", name)} aria-label={`Logs of ${name}`}>Logs</a>
@@ -26,8 +27,8 @@ function Buttons({ stack, service: { name, replicas, stopped }, onSelect }: {
   </span>
 }
 
-export function Services({ stack, onChanged }: { stack: Stack, onChanged: () => void }) {
-  const { data } = useLive<{ services: Service[] }>("/v1/services")
+export function Services({ stack, onChanged }: { stack: WholeStack, onChanged: () => void }) {
+  const { data } = useLive<ServiceList>("/v1/services")
   const [action, setAction] = useState<Action>()
   const [outcome, setOutcome] = useState<Outcome>()
   const byName = new Map(data?.services.filter(one => one.stack === stack.name).map(one => [one.name, one]))
@@ -42,12 +43,16 @@ export function Services({ stack, onChanged }: { stack: Stack, onChanged: () => 
     setOutcome(result)
     onChanged()
   }
+  // The table of instances above has the reasons of its rows.
+  const reasonOf = ({ name, verdict }: StackService) =>
+    stack.instances.some(one => one.service === name && needsAttention(one)) ? null : verdict?.why
   const dialog = { stack: stack.name, onDone, onClose }
   return <>
     <OutcomeNotice outcome={outcome} />
     <Table caption="Services" rows={rows} keyOf={service => service.name} empty="This stack has no services."
-      columns={[
-        { title: "service", kind: "name", show: service => <>{service.name}{service.stopped && <> <Badge tone="wait">stopped</Badge></>}</> },
+      reasonOf={reasonOf} columns={[
+        { title: "service", kind: "name", show: service => service.name },
+        { title: "state", show: service => <VerdictBadge of={service} /> },
         { title: "image", kind: "wide", show: service => <code>{service.image}</code> },
         { title: "replicas", kind: "number", show: service => service.replicas },
         { title: "healthy backends", kind: "number", show: ({ network }) => network && <HealthyBackends service={network} /> },

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks"
 import { InstanceTable } from "../instances/instance_table.tsx"
 import { StackLogs } from "../logs/stack_logs.tsx"
 import { change } from "../net/ask.ts"
-import type { Stack } from "../net/container.ts"
+import type { WholeStack } from "../net/container.ts"
 import { useLive } from "../net/live.ts"
 import { go, linkTo, useRoute } from "../net/route.ts"
 import { useDoing } from "../parts/action.tsx"
@@ -13,6 +13,7 @@ import type { Outcome } from "../releases/outcome.tsx"
 import { OutcomeNotice } from "../releases/outcome.tsx"
 import { Updates } from "../releases/updates.tsx"
 import { StackUsage } from "../stats/usage.tsx"
+import { VerdictBadge } from "../status/verdict_badge.tsx"
 import { DeployForm } from "./deploy_form.tsx"
 import { Services } from "./services.tsx"
 import { StartDialog, StopDialog } from "./stop_dialogs.tsx"
@@ -35,7 +36,7 @@ const TABS = [
   { path: "history", title: "History" },
 ]
 
-function Overview({ stack, onChanged }: { stack: Stack, onChanged: () => void }) {
+function Overview({ stack, onChanged }: { stack: WholeStack, onChanged: () => void }) {
   return <>
     <InstanceTable instances={stack.instances} empty="This stack has no instances." />
     <h2>Services</h2>
@@ -49,7 +50,7 @@ function Overview({ stack, onChanged }: { stack: Stack, onChanged: () => void })
 export function StackPage({ name }: { name: string }) {
   const [action, setAction] = useState<"remove" | "stop" | "start">()
   const [outcome, setOutcome] = useState<Outcome>()
-  const { data: stack, error, refresh } = useLive<Stack>(`/v1/stacks/${encodeURIComponent(name)}`)
+  const { data: stack, error, refresh } = useLive<WholeStack>(`/v1/stacks/${encodeURIComponent(name)}`)
   const [, , wanted, service] = useRoute()
   const tab = TABS.find(one => one.path === wanted)?.path ?? ""
   const onClose = () => setAction(undefined)
@@ -69,6 +70,7 @@ export function StackPage({ name }: { name: string }) {
   return <>
     <header class="bar">
       <h1><a href={linkTo("stacks")}>Stacks</a> / {name}</h1>
+      {stack && <VerdictBadge of={stack} />}
       {stack?.stopped ? <button class="primary" onClick={() => select("start")}>Start …</button>
         : <button disabled={!stack} onClick={() => select("stop")}>Stop …</button>}
       <button disabled={!stack} onClick={() => select("remove")}>Remove …</button>

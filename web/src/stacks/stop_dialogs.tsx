@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks"
 import { change, isConflict } from "../net/ask.ts"
+import type { ServiceStarted, ServiceStateChange, StackStarted, StackStateChange } from "../net/container_api.ts"
 import { servicePath } from "../net/operations.ts"
-import type { VolumeOutcome } from "../net/volumes.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 import type { Outcome } from "../releases/outcome.tsx"
@@ -15,11 +15,6 @@ interface Props {
   onClose: () => void
 }
 
-interface Response {
-  warnings?: string[]
-  volumes?: VolumeOutcome[]
-}
-
 const nameOf = (stack: string, service: string | undefined) => service === undefined ? stack : `${stack}.${service}`
 
 function pathOf(stack: string, service: string | undefined): string {
@@ -30,7 +25,7 @@ export function StopDialog({ stack, service, onDone, onClose }: Props) {
   const doing = useDoing()
   const name = nameOf(stack, service)
   const stop = () => doing.run(async () => {
-    const { warnings } = await change<Response>("POST", `${pathOf(stack, service)}/stop`)
+    const { warnings } = await change<StackStateChange | ServiceStateChange>("POST", `${pathOf(stack, service)}/stop`)
     onDone({ text: `Requested a stop of ${name}.`, warnings })
   })
   return <Dialog title={`Stop ${name}`} action="Stop" isDanger doing={doing} onAgree={stop} onClose={onClose}>
@@ -45,7 +40,8 @@ export function StartDialog({ stack, service, onDone, onClose }: Props) {
   const name = nameOf(stack, service)
   const start = () => doing.run(async () => {
     try {
-      const { warnings, volumes } = await change<Response>("POST", `${pathOf(stack, service)}/start`, choiceFields(choices ?? {}))
+      const { warnings, volumes } =
+        await change<StackStarted | ServiceStarted>("POST", `${pathOf(stack, service)}/start`, choiceFields(choices ?? {}))
       onDone({ text: `Requested a start of ${name}.`, warnings, volumes })
     } catch (error) {
       if (isConflict(error)) setChoices(choices ?? {})

@@ -1,5 +1,5 @@
+import type { ClusterStats, InstanceStats, NodeStats, StackStats } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { NodeStats, StackStats, Usage } from "../net/operations.ts"
 import { stackPath } from "../net/operations.ts"
 import { linkTo } from "../net/route.ts"
 import { Empty } from "../parts/notice.tsx"
@@ -12,7 +12,7 @@ const POLL_MS = 5000 // Each request involves other nodes and their Docker daemo
 const TIMEOUT_MS = 20_000 // The node itself waits up to 10 seconds for the others.
 const UNKNOWN = "–"
 
-const USAGE_COLUMNS: Column<Usage>[] = [
+const USAGE_COLUMNS: Column<InstanceStats | NodeStats>[] = [
   { title: "CPU", kind: "number", show: ({ cpu_percent: cpu }) => cpu === null ? UNKNOWN : `${cpu.toFixed(1)} %` },
   { title: "memory", kind: "number", show: ({ memory_bytes: bytes }) => bytes === null ? UNKNOWN : bytesText(bytes) },
   { title: "memory limit", kind: "number", show: ({ memory_limit_bytes: bytes }) => bytes ? bytesText(bytes) : UNKNOWN },
@@ -36,7 +36,7 @@ export function StackUsage({ stack }: { stack: string }) {
 
 /** The resource use of the cluster's containers on each node, or only on the node `only`. */
 export function NodeUsage({ only }: { only?: string }) {
-  const { data, error } = useLive<NodeStats>("/v1/stats", POLL_MS, TIMEOUT_MS)
+  const { data, error } = useLive<ClusterStats>("/v1/stats", POLL_MS, TIMEOUT_MS)
   const rows = data?.nodes.filter(node => only === undefined || node.name === only) ?? []
   return <>
     <h2>Resource use</h2>

@@ -1,7 +1,6 @@
 import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
-import type { StreamBackups } from "../net/stream_backups.ts"
-import type { Cluster } from "../net/streams.ts"
+import type { ClusterStatus, RecordedBackups } from "../net/stream_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Facts } from "../parts/facts.tsx"
 import { Empty, Notice } from "../parts/notice.tsx"
@@ -15,7 +14,7 @@ const BACKUP_FORMAT_LEVEL = 8
 const backupAge = (ms: number) => `${roughly(Math.floor(ms / 1000) * 1000)} ago`
 
 /** The overview's summary. The node computes the age, so the browser's clock does not affect it. */
-export function LastBackup({ backups }: { backups: StreamBackups }) {
+export function LastBackup({ backups }: { backups: RecordedBackups }) {
   return <>
     <a href={linkTo("backups")}>{backups.age_ms === null ? "none yet" : backupAge(backups.age_ms)}</a>
     {backups.running.length > 0 && <> <Badge tone="wait">backup running</Badge></>}
@@ -24,7 +23,7 @@ export function LastBackup({ backups }: { backups: StreamBackups }) {
   </>
 }
 
-function Completed({ backups }: { backups: StreamBackups }) {
+function Completed({ backups }: { backups: RecordedBackups }) {
   const command = <code>clouduler admin backup --to DIR</code>
   if (backups.completed.length === 0) {
     return <Empty>
@@ -47,7 +46,7 @@ function Completed({ backups }: { backups: StreamBackups }) {
   </>
 }
 
-function Content({ backups }: { backups: StreamBackups }) {
+function Content({ backups }: { backups: RecordedBackups }) {
   return <>
     <Facts facts={[
       ["last backup", backups.age_ms === null ? "none yet" : backupAge(backups.age_ms)],
@@ -66,8 +65,8 @@ function Content({ backups }: { backups: StreamBackups }) {
   </>
 }
 
-export function StreamBackupsPage({ cluster }: { cluster: Cluster | undefined }) {
-  const live = useLive<StreamBackups>("/admin/backups")
+export function StreamBackupsPage({ cluster }: { cluster: ClusterStatus | undefined }) {
+  const live = useLive<RecordedBackups>("/admin/backups")
   const level = cluster?.format_level
   return <>
     <h1>Backups</h1>

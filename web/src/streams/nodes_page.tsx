@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
 import { useLive } from "../net/live.ts"
-import type { StreamNode } from "../net/streams.ts"
+import type { SlotsRequest, StreamNode, StreamNodeList } from "../net/stream_api.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"
 import { Dialog } from "../parts/dialog.tsx"
@@ -12,7 +12,7 @@ function SlotsDialog({ node, onClose }: { node: StreamNode, onClose: () => void 
   const [slots, setSlots] = useState(node.slots)
   const doing = useDoing()
   const save = () => doing.run(async () => {
-    await change("POST", `/admin/nodes/${node.id}`, { slots })
+    await change("POST", `/admin/nodes/${node.id}`, { slots } satisfies SlotsRequest)
     onClose()
   })
   return <Dialog title={`Slots of node ${node.id}`} action="Save" isReady={slots >= 1} doing={doing} onAgree={save} onClose={onClose}>
@@ -26,7 +26,7 @@ function SlotsDialog({ node, onClose }: { node: StreamNode, onClose: () => void 
 
 export function StreamNodesPage() {
   const [editing, setEditing] = useState<StreamNode>()
-  const { data, error } = useLive<{ nodes: StreamNode[] }>("/admin/nodes")
+  const { data, error } = useLive<StreamNodeList>("/admin/nodes")
   return <>
     <h1>Nodes</h1>
     {data ? <Table caption="Nodes" rows={data.nodes} keyOf={node => node.id} empty="No nodes yet."

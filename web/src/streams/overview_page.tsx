@@ -1,18 +1,20 @@
+import type { Live } from "../net/live.ts"
 import { useLive } from "../net/live.ts"
-import type { StreamBackups } from "../net/stream_backups.ts"
-import type { Cluster } from "../net/streams.ts"
+import type { ClusterStatus, RecordedBackups } from "../net/stream_api.ts"
 import { Facts } from "../parts/facts.tsx"
 import { Empty, Notice } from "../parts/notice.tsx"
 import { Spark } from "../parts/spark.tsx"
-import { Warnings } from "../parts/warnings.tsx"
+import type { Condition } from "../status/condition.ts"
+import { Problems, SetupNotices } from "../status/problems.tsx"
 import { bytesText, count } from "../text/time.ts"
 import { LastBackup } from "./backups_page.tsx"
 import { useRates } from "./use_rates.ts"
 
-export function OverviewPage() {
+export function OverviewPage({ status }: { status: Live<Condition> }) {
   const rates = useRates()
-  const { data: cluster, error } = useLive<Cluster>("/admin/cluster")
-  const { data: backups } = useLive<StreamBackups>("/admin/backups", 5000)
+  const { data: cluster, error } = useLive<ClusterStatus>("/admin/cluster")
+  const { data: backups } = useLive<RecordedBackups>("/admin/backups", 5000)
+  const problems = status.data?.problems ?? []
   const now = rates.at(-1)
   const numbers = new Intl.NumberFormat("en", { maximumFractionDigits: 0 })
   return <>
@@ -20,7 +22,7 @@ export function OverviewPage() {
     {cluster && cluster.damage.length > 0 && <Notice tone="bad" title="Data loss or corruption detected">
       <ul>{cluster.damage.map(line => <li>{line}</li>)}</ul>
     </Notice>}
-    <Warnings warnings={cluster?.warnings} />
+    <Problems problems={problems} />
     <div class="sparks">
       <Spark title="Appends" values={rates.map(one => one.appends)} text={now ? `${numbers.format(now.appends)}/s` : "…"} />
       <Spark title="Bytes appended" values={rates.map(one => one.bytesIn)} text={now ? `${bytesText(now.bytesIn)}/s` : "…"} />
@@ -38,5 +40,6 @@ export function OverviewPage() {
       ["command log index", numbers.format(cluster.applied_index)],
       ["last backup", backups && <LastBackup backups={backups} />],
     ]} /> : <Empty error={error} />}
+    <SetupNotices problems={problems} />
   </>
 }

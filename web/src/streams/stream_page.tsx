@@ -1,7 +1,7 @@
 import { useEffect, useRef, useState } from "preact/hooks"
 import { useLive } from "../net/live.ts"
 import { linkTo } from "../net/route.ts"
-import type { StreamItem, StreamPlace } from "../net/streams.ts"
+import type { ListedStream, StreamPage, StreamStatus } from "../net/stream_api.ts"
 import { close, recordOf, trim } from "../net/streams.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -15,14 +15,14 @@ import { useReader } from "./use_reader.ts"
 
 const SHOWN = 100
 
-function rangeText(stream: StreamItem): string {
+function rangeText(stream: ListedStream): string {
   const first = recordOf(stream.start_offset)
   const end = recordOf(stream.next_offset)
   return first === end ? `0 (the next record is number ${end})` : `${(end - first).toLocaleString("en")} (numbers ${first} to ${end - 1})`
 }
 
 /** What is in the stream, from the last hundred records on unless another one is asked for. */
-function Content({ stream }: { stream: StreamItem }) {
+function Content({ stream }: { stream: ListedStream }) {
   const first = recordOf(stream.start_offset)
   const [from, setFrom] = useState(() => Math.max(first, recordOf(stream.next_offset) - SHOWN))
   const [isFollowing, setFollowing] = useState(true)
@@ -47,7 +47,7 @@ function Content({ stream }: { stream: StreamItem }) {
   </section>
 }
 
-function TrimDialog({ stream, onClose }: { stream: StreamItem, onClose: () => void }) {
+function TrimDialog({ stream, onClose }: { stream: ListedStream, onClose: () => void }) {
   const first = recordOf(stream.start_offset)
   const end = recordOf(stream.next_offset)
   const [before, setBefore] = useState(end)
@@ -66,7 +66,7 @@ function TrimDialog({ stream, onClose }: { stream: StreamItem, onClose: () => vo
   </Dialog>
 }
 
-function CloseDialog({ stream, onClose }: { stream: StreamItem, onClose: () => void }) {
+function CloseDialog({ stream, onClose }: { stream: ListedStream, onClose: () => void }) {
   const doing = useDoing()
   const end = () => doing.run(async () => {
     await close(stream.name, stream.content_type)
@@ -80,7 +80,7 @@ function CloseDialog({ stream, onClose }: { stream: StreamItem, onClose: () => v
 /** The list knows everything about a stream: the first one from its name on is it. */
 function useStream(name: string) {
   const query = new URLSearchParams({ limit: "1", prefix: name })
-  const { data, error, refresh } = useLive<{ streams: StreamItem[] }>(`/v1/stream/?${query}`)
+  const { data, error, refresh } = useLive<StreamPage>(`/v1/stream/?${query}`)
   const found = data?.streams.find(stream => stream.name === name)
   return { stream: found, error: error ?? (data && !found ? `Stream ${name} does not exist.` : undefined), refresh }
 }
@@ -88,7 +88,7 @@ function useStream(name: string) {
 export function StreamPage({ name }: { name: string }) {
   const [asks, setAsks] = useState<"trim" | "close">()
   const { stream, error, refresh } = useStream(name)
-  const place = useLive<StreamPlace>(`/admin/streams/${encodeURIComponent(name)}`)
+  const place = useLive<StreamStatus>(`/admin/streams/${encodeURIComponent(name)}`)
   const end = () => {
     setAsks(undefined)
     refresh()

@@ -1,14 +1,13 @@
 import { useState } from "preact/hooks"
 import { useLive } from "../net/live.ts"
 import { go, linkTo } from "../net/route.ts"
-import type { StreamItem } from "../net/streams.ts"
+import type { StreamPage } from "../net/stream_api.ts"
 import { create, recordOf } from "../net/streams.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Badge } from "../parts/badge.tsx"
 import { Dialog } from "../parts/dialog.tsx"
 import { Empty } from "../parts/notice.tsx"
 import { Pages, usePages } from "../parts/pages.tsx"
-import type { Page } from "../parts/pages.tsx"
 import { Search } from "../parts/search.tsx"
 import { Table } from "../parts/table.tsx"
 
@@ -37,7 +36,7 @@ function CreateDialog({ onClose }: { onClose: () => void }) {
 export function StreamsPage() {
   const list = usePages()
   const [isCreating, setCreating] = useState(false)
-  const { data, error } = useLive<{ streams: StreamItem[] } & Page>(`/v1/stream/?${list.query}`, 2000)
+  const { data, error } = useLive<StreamPage>(`/v1/stream/?${list.query}`, 2000)
   return <>
     <header class="bar">
       <h1>Streams</h1>

@@ -1,12 +1,12 @@
 import { useLive } from "../net/live.ts"
-import type { Takeover } from "../net/streams.ts"
+import type { StreamFailover, StreamFailoverList } from "../net/stream_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Empty, Notice } from "../parts/notice.tsx"
 import { roughly } from "../text/duration.ts"
 import { bytesText, clockText, count } from "../text/time.ts"
 
 /** Its phases, each in milliseconds after it began. */
-function phasesOf(takeover: Takeover): [string, number | null][] {
+function phasesOf(takeover: StreamFailover): [string, number | null][] {
   return [
     [`${count(takeover.wal_records, "WAL record")} replayed (${bytesText(takeover.wal_bytes)})`, takeover.replayed_after_ms],
     ["records stored as data objects", takeover.stored_after_ms],
@@ -14,7 +14,7 @@ function phasesOf(takeover: Takeover): [string, number | null][] {
   ]
 }
 
-function One({ takeover }: { takeover: Takeover }) {
+function One({ takeover }: { takeover: StreamFailover }) {
   const isDone = takeover.released_after_ms !== null
   return <li class="incident">
     <h2>Node {takeover.node}, epoch {takeover.epoch} {!isDone && <Badge tone="wait">in progress</Badge>}</h2>
@@ -29,7 +29,7 @@ function One({ takeover }: { takeover: Takeover }) {
 }
 
 export function TakeoversPage() {
-  const { data, error } = useLive<{ failovers: Takeover[] }>("/admin/failovers")
+  const { data, error } = useLive<StreamFailoverList>("/admin/failovers")
   return <>
     <h1>Failovers</h1>
     <p class="hint">This page lists only the failovers that this node performed.</p>

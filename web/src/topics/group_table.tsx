@@ -1,5 +1,5 @@
 import { useLive } from "../net/live.ts"
-import type { Group } from "../net/streams.ts"
+import type { ConsumerGroupList } from "../net/stream_api.ts"
 import { Badge } from "../parts/badge.tsx"
 import { Empty } from "../parts/notice.tsx"
 import { matches } from "../parts/search.tsx"
@@ -8,7 +8,7 @@ import { lagsOf } from "./lag.ts"
 
 /** The groups that one node keeps. */
 export function GroupTable({ node, search }: { node: number, search: string }) {
-  const { data, error } = useLive<{ groups: Group[], is_all: boolean }>(`/v1/stream/__groups?node=${node}`, 2000)
+  const { data, error } = useLive<ConsumerGroupList>(`/v1/stream/__groups?node=${node}`, 2000)
   if (!data) return <Empty error={error} />
   const rows = data.groups.flatMap(lagsOf).filter(row => matches(search, row.group, row.topic))
   return <>

@@ -1,4 +1,4 @@
-import type { Group } from "../net/streams.ts"
+import type { ConsumerGroup } from "../net/stream_api.ts"
 
 /** How far a group is behind in one topic. */
 export interface TopicLag {
@@ -12,7 +12,7 @@ export interface TopicLag {
 }
 
 /** A row for each topic that a group reads. */
-export function lagsOf({ name, state, members, positions }: Group): TopicLag[] {
+export function lagsOf({ name, state, members, positions }: ConsumerGroup): TopicLag[] {
   const group = { group: name, state, members }
   if (positions.length === 0) return [{ ...group, topic: null, lag: undefined, worst: undefined }]
   return [...new Set(positions.map(one => one.topic))].map(topic => {

@@ -1,9 +1,8 @@
 import { useState } from "preact/hooks"
 import { useLive } from "../net/live.ts"
-import type { StreamNode, Topic } from "../net/streams.ts"
+import type { StreamNodeList, TopicPage } from "../net/stream_api.ts"
 import { Empty } from "../parts/notice.tsx"
 import { Pages, usePages } from "../parts/pages.tsx"
-import type { Page } from "../parts/pages.tsx"
 import { Search } from "../parts/search.tsx"
 import { Table } from "../parts/table.tsx"
 import { GroupTable } from "./group_table.tsx"
@@ -11,7 +10,7 @@ import { GroupTable } from "./group_table.tsx"
 /** Each node keeps some of the groups, and knows those alone. */
 function Groups() {
   const [search, setSearch] = useState("")
-  const { data, error } = useLive<{ nodes: StreamNode[] }>("/admin/nodes", 5000)
+  const { data, error } = useLive<StreamNodeList>("/admin/nodes", 5000)
   const nodes = data?.nodes.filter(node => !node.fenced) ?? []
   return <section aria-labelledby="groups">
     <header class="bar">
@@ -27,7 +26,7 @@ function Groups() {
 
 export function TopicsPage() {
   const list = usePages()
-  const { data, error } = useLive<{ topics: Topic[] } & Page>(`/admin/topics?${list.query}`, 5000)
+  const { data, error } = useLive<TopicPage>(`/admin/topics?${list.query}`, 5000)
   return <>
     <h1>Topics and groups</h1>
     <Groups />

@@ -1,5 +1,5 @@
+import type { Volume, VolumeBackup, VolumeBackupStatus, VolumeQuota, VolumeQuotaList } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { Volume, VolumeBackup, VolumeBackups, VolumeQuota } from "../net/volumes.ts"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
 import type { Column } from "../parts/table.tsx"
@@ -22,20 +22,26 @@ function LastBackup({ backup }: { backup?: VolumeBackup }) {
   </>
 }
 
-function quotaText(quota?: VolumeQuota): string {
-  if (!quota) return ""
-  return `${quota.used_bytes === null ? "unknown" : bytesText(quota.used_bytes)} of ${bytesText(quota.quota_bytes)}`
+/** The nodes measure a volume only for its quota and its backups. */
+function sizeText(quota?: VolumeQuota, backup?: VolumeBackup): string {
+  const limit = quota?.quota_bytes == null ? "" : ` of ${bytesText(quota.quota_bytes)}`
+  if (quota?.used_bytes != null) return bytesText(quota.used_bytes) + limit
+  if (backup?.bytes != null) return `${bytesText(backup.bytes)}${limit} at last backup`
+  return limit && `unknown${limit}`
 }
 
-/** The columns of backups and quotas. Each exists only if the cluster uses its feature. */
+/** The columns of backups and sizes. Each exists only if the cluster uses its feature. */
 export function useBackupColumns(): { columns: Column<Volume>[], warnings: string[] } {
-  const backups = useLive<VolumeBackups>("/v1/volume-backups", BACKUPS_EVERY_MS).data
-  const quotas = useLive<{ quotas: VolumeQuota[] }>("/v1/volume-quotas", QUOTAS_EVERY_MS, QUOTAS_TIMEOUT_MS).data?.quotas ?? []
+  const backups = useLive<VolumeBackupStatus>("/v1/volume-backups", BACKUPS_EVERY_MS).data
+  const quotas = useLive<VolumeQuotaList>("/v1/volume-quotas", QUOTAS_EVERY_MS, QUOTAS_TIMEOUT_MS).data?.quotas ?? []
   const backupOf = new Map(backups?.volumes.map(one => [`${one.node}/${one.name}`, one.backup]))
   const columns: Column<Volume>[] = []
   if (backups?.repository) {
     columns.push({ title: "last backup", show: one => <LastBackup backup={backupOf.get(`${one.node}/${one.name}`)} /> })
   }
-  if (quotas.length > 0) columns.push({ title: "quota", show: one => quotaText(quotas.find(({ name }) => name === one.name)) })
+  if (quotas.length > 0 || backups?.repository) {
+    columns.push({ title: "size", kind: "number", show: one =>
+      sizeText(quotas.find(({ name }) => name === one.name), backupOf.get(`${one.node}/${one.name}`)) })
+  }
   return { columns, warnings: backups?.warnings ?? [] }
 }

@@ -1,6 +1,6 @@
 import { ask } from "../net/ask.ts"
+import type { VolumeJob, VolumeJobList } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { VolumeJob } from "../net/volumes.ts"
 import { useDoing } from "../parts/action.tsx"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -23,7 +23,7 @@ function Progress({ id }: { id: number }) {
 
 /** Shows nothing if there are no jobs or the node lacks the route. */
 export function JobTable() {
-  const { data, refresh } = useLive<{ jobs: VolumeJob[] }>("/v1/volume-jobs")
+  const { data, refresh } = useLive<VolumeJobList>("/v1/volume-jobs")
   const doing = useDoing()
   const newest = [...data?.jobs ?? []].sort((one, other) => other.id - one.id)
   const rows = [...newest.filter(job => !hasEnded(job)), ...newest.filter(hasEnded).slice(0, SHOWN_ENDED_JOBS)]
@@ -40,7 +40,7 @@ export function JobTable() {
         { title: "job", kind: "name", show: job => `${job.kind} ${job.id}` },
         { title: "volumes", kind: "wide", show: job => job.volumes.map(({ name, location }) => `${name} (${location})`).join(", ") },
         { title: "state", show: job => <Badge tone={TONES[job.state]}>{job.state}</Badge> },
-        { title: "details", kind: "wide", show: job => hasEnded(job) ? job.error ?? job.warnings.join(" ") : <Progress id={job.id} /> },
+        { title: "details", kind: "prose", show: job => hasEnded(job) ? job.error ?? job.warnings.join(" ") : <Progress id={job.id} /> },
         { title: "changed", kind: "number", show: job => job.changed_at && agoText(job.changed_at) },
         { title: "", show: job => job.state === "running" &&
           <button aria-label={`Cancel job ${job.id}`} disabled={doing.isBusy} onClick={() => void cancel(job.id)}>Cancel</button> },

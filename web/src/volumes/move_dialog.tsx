@@ -1,8 +1,7 @@
 import { useEffect, useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { Drive, NodeRow } from "../net/container.ts"
+import type { DriveList, NewVolumeJob, Node, Volume, VolumeJob } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { Volume, VolumeJob } from "../net/volumes.ts"
 import { locationOf } from "../net/volumes.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
@@ -11,7 +10,8 @@ import type { Outcome } from "../releases/outcome.tsx"
 import { visible } from "../text/visible.ts"
 
 function requestMove(volume: Volume, to: string, isDry: boolean): Promise<VolumeJob> {
-  return change("POST", "/v1/volume-jobs", { kind: "move", volume: volume.name, node: volume.node, to, dry_run: isDry })
+  return change("POST", "/v1/volume-jobs",
+    { kind: "move", volume: volume.name, node: volume.node, to, dry_run: isDry } satisfies NewVolumeJob)
 }
 
 /** The result of a dry run for one destination. */
@@ -32,9 +32,9 @@ function Plan({ job }: { job: VolumeJob }) {
 }
 
 export function MoveVolumeDialog({ volume, nodes, onDone, onClose }: {
-  volume: Volume, nodes: NodeRow[], onDone: (outcome: Outcome) => void, onClose: () => void
+  volume: Volume, nodes: Node[], onDone: (outcome: Outcome) => void, onClose: () => void
 }) {
-  const drives = useLive<{ drives: Drive[] }>("/v1/drives").data?.drives ?? []
+  const drives = useLive<DriveList>("/v1/drives").data?.drives ?? []
   const targets = [...nodes.filter(node => node.name !== volume.node).map(node => node.name),
     ...drives.filter(drive => drive.name !== volume.drive).map(drive => `drive:${drive.name}`)]
   const [to, setTo] = useState("")

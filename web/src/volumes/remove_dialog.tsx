@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks"
 import { change } from "../net/ask.ts"
-import type { Volume } from "../net/volumes.ts"
+import type { Volume, VolumeRemoved } from "../net/container_api.ts"
 import { locationOf, volumePath } from "../net/volumes.ts"
 import { useDoing } from "../parts/action.tsx"
 import { Dialog } from "../parts/dialog.tsx"
@@ -19,7 +19,7 @@ export function RemoveVolumeDialog({ volume, isOnMember, onDone, onClose }: {
     if (volume.node !== "") query.set("node", volume.node)
     if (forgets) query.set("forget", "true")
     if (volume.drive && !forgets) query.set("confirm", typed)
-    const { warnings } = await change<{ warnings?: string[] }>("DELETE", `${volumePath(volume)}?${query.toString().replaceAll("+", "%20")}`)
+    const { warnings } = await change<VolumeRemoved>("DELETE", `${volumePath(volume)}?${query.toString().replaceAll("+", "%20")}`)
     onDone({ text: forgets ? `Dropped the record of ${volume.name}.` : `Removed ${volume.name} from ${locationOf(volume)}.`, warnings })
   })
   return <Dialog title={`Remove ${volume.name}`} action={forgets ? "Forget" : "Remove"} isDanger isReady={typed === volume.name}

@@ -1,4 +1,4 @@
-import type { VolumeOutcome } from "../net/volumes.ts"
+import type { Deploy, VolumeOutcome } from "../net/container_api.ts"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
 import { visible } from "../text/visible.ts"
@@ -13,7 +13,7 @@ const FIELDS = [
 export type Choices = Partial<Record<typeof FIELDS[number]["field"], string>>
 
 /** The fields of a deploy or start request. Empty inputs are left out. */
-export function choiceFields(choices: Choices): Record<string, string[]> {
+export function choiceFields(choices: Choices): Pick<Deploy, keyof Choices> {
   const lists = FIELDS.map(({ field }) => [field, (choices[field] ?? "").split(/[\s,]+/).filter(Boolean)] as const)
   return Object.fromEntries(lists.filter(([, names]) => names.length > 0))
 }

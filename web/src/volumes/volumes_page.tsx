@@ -1,7 +1,6 @@
 import { useState } from "preact/hooks"
-import type { NodeRow } from "../net/container.ts"
+import type { NodeList, Volume, VolumeList } from "../net/container_api.ts"
 import { useLive } from "../net/live.ts"
-import type { Volume } from "../net/volumes.ts"
 import { locationOf } from "../net/volumes.ts"
 import type { Tone } from "../parts/badge.tsx"
 import { Badge } from "../parts/badge.tsx"
@@ -11,6 +10,7 @@ import { Table } from "../parts/table.tsx"
 import { Warnings } from "../parts/warnings.tsx"
 import type { Outcome } from "../releases/outcome.tsx"
 import { OutcomeNotice } from "../releases/outcome.tsx"
+import { visible } from "../text/visible.ts"
 import { useBackupColumns } from "./backup_columns.tsx"
 import { JobTable } from "./job_table.tsx"
 import { MoveVolumeDialog } from "./move_dialog.tsx"
@@ -25,6 +25,16 @@ const TONES: Record<NonNullable<Volume["phase"]>, Tone> = {
 }
 
 type Action = { kind: "move" | "remove", volume: Volume }
+
+/** The name that the user knows from the compose file. The cluster's names for binds and anonymous volumes have hashes. */
+function labelOf(volume: Volume): string {
+  return volume.source ?? volume.target ?? volume.name
+}
+
+function Name({ volume }: { volume: Volume }) {
+  const label = labelOf(volume)
+  return <div class="volume-name">{visible(label)}{label !== volume.name && <small>{visible(volume.name)}</small>}</div>
+}
 
 function Phase({ volume: { phase, job } }: { volume: Volume }) {
   return <>
@@ -51,10 +61,11 @@ export function VolumesPage() {
   const [search, setSearch] = useState("")
   const [action, setAction] = useState<Action>()
   const [outcome, setOutcome] = useState<Outcome>()
-  const { data, error, refresh } = useLive<{ volumes: Volume[], warnings: string[] }>("/v1/volumes", EVERY_MS, TIMEOUT_MS)
-  const nodes = useLive<{ nodes: NodeRow[] }>("/v1/nodes", EVERY_MS).data?.nodes
+  const { data, error, refresh } = useLive<VolumeList>("/v1/volumes", EVERY_MS, TIMEOUT_MS)
+  const nodes = useLive<NodeList>("/v1/nodes", EVERY_MS).data?.nodes
   const backups = useBackupColumns()
-  const found = data?.volumes.filter(one => matches(search, one.name, one.stack, locationOf(one), one.phase ?? null, usersText(one))) ?? []
+  const found = data?.volumes.filter(one =>
+    matches(search, one.name, labelOf(one), one.stack, locationOf(one), one.phase ?? null, usersText(one))) ?? []
   const select = (next: Action) => {
     setOutcome(undefined)
     setAction(next)
@@ -76,8 +87,8 @@ export function VolumesPage() {
     {data ? <Table caption="Volumes" rows={found} keyOf={one => `${one.node}/${one.name}`}
       empty={search ? "No matching volumes." : "No volumes yet."}
       columns={[
-        { title: "volume", kind: "name", show: one => <span class="volume-name">{one.name}</span> },
-        { title: "type", show: one => (one.type ?? one.kind) + (one.target ? ` at ${one.target}` : "") },
+        { title: "volume", kind: "name", show: one => <Name volume={one} /> },
+        { title: "type", show: one => one.type ?? one.kind },
         { title: "stack", show: one => one.stack },
         { title: "location", kind: "wide", show: locationOf },
         { title: "phase", show: one => <Phase volume={one} /> },

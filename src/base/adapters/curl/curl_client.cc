@@ -99,6 +99,7 @@ class CurlTransfer {
     }
     if (!request_.ca_bundle.empty()) set(CURLOPT_CAINFO, request_.ca_bundle.c_str());
     if (!request_.socket_path.empty()) set(CURLOPT_UNIX_SOCKET_PATH, request_.socket_path.c_str());
+    if (request_.abandons_lookup) set(CURLOPT_QUICK_EXIT, 1L);
     if (!request_.may_use_proxy) set(CURLOPT_PROXY, "");
     if (request_.cancel != nullptr) {
       set(CURLOPT_NOPROGRESS, 0L);

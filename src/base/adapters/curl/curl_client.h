@@ -34,6 +34,8 @@ struct CurlRequest {
   std::string socket_path;       // A Unix socket to use instead of the URL's host.
   std::string s3_login;          // ACCESS_KEY:SECRET_KEY, with which libcurl signs the request.
   bool may_use_proxy = false;
+  /// At a timeout or a shutdown, libcurl does not wait for the thread of a hung DNS lookup.
+  bool abandons_lookup = false;
   const std::atomic<bool>* cancel = nullptr;       // The request ends soon after this is set.
   std::shared_ptr<std::atomic<bool>> has_content;  // If given, it is set when a 2xx body begins.
 

@@ -60,12 +60,6 @@ ports::Task<int> run_admin_work(ports::asio::any_io_executor executor, const Inv
   co_return complain(call.command, error);
 }
 
-AdminTask request_and_show(AdminCall& call, const ApiRequest& request, const ResponseText& text) {
-  CO_TRY(const ApiJson response,
-         co_await call.client.change(request.method, request.target, request.body));
-  co_return call.show(response, text);
-}
-
 }  // namespace
 
 std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own) {
@@ -108,10 +102,6 @@ int AdminCall::show(const ApiJson& response, const std::string& text) const {
                 print(json ? response.dump(2, ' ', false, kReplace) + "\n" : printable(text)));
 }
 
-int AdminCall::show(const ApiJson& response, const ResponseText& text) const {
-  return show(response, json ? std::string() : text(response));
-}
-
 void AdminCall::progress(std::string line) {
   if (line != last_progress_) tell("{}\n", line);
   last_progress_ = std::move(line);
@@ -130,24 +120,15 @@ std::function<int(const Invocation&)> calls(const AdminApi& api, AdminWork work)
   };
 }
 
-int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request,
-                  const ResponseText& text) {
-  return run_admin(invocation, admin_options(invocation, api),
-                   [&](AdminCall& call) { return request_and_show(call, request, text); });
+core::Result<std::string> member_path(const AdminCall& call, const char* collection) {
+  const std::string& name = call.arguments.at(0);
+  if (name.empty()) return core::fail(core::Errc::invalid, "the name must not be empty");
+  return std::string(collection) + "/" + escaped(name);
 }
 
-std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request,
-                                            ResponseText text) {
-  return [api, request = std::move(request), text = std::move(text)](const Invocation& invocation) {
-    return show_response(invocation, api, request, text);
-  };
-}
-
-std::string warnings_text(const ApiJson& response) {
+std::string warnings_text(const std::vector<std::string>& warnings) {
   std::string text;
-  for (const ApiJson& warning : json_field::list(response, "warnings")) {
-    if (warning.is_string()) text += "warning: " + warning.get<std::string>() + "\n";
-  }
+  for (const std::string& warning : warnings) text += "warning: " + warning + "\n";
   return text;
 }
 

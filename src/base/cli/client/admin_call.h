@@ -14,7 +14,7 @@ namespace app {
 
 using drivers::AdminClient;
 using drivers::ApiJson;
-namespace json_field = drivers::json_field;
+using drivers::Reply;
 
 /// The conventions of the commands that use one admin API.
 struct AdminApi {
@@ -45,8 +45,6 @@ struct AdminOptions {
 /// Call it only once, because it may read the access token from stdin.
 core::Result<AdminOptions> admin_options(const Invocation& invocation, const AdminApi& api);
 
-using ResponseText = std::function<std::string(const ApiJson&)>;
-
 /// One run of a command that uses an admin API.
 class AdminCall : public AdminOptions {
  public:
@@ -54,7 +52,10 @@ class AdminCall : public AdminOptions {
 
   /// Prints the response with --json, and otherwise the text. Returns the exit status.
   int show(const ApiJson& response, const std::string& text) const;
-  int show(const ApiJson& response, const ResponseText& text) const;
+  template <class Message>
+  int show(const Reply<Message>& reply, const std::string& text) const {
+    return show(reply.json, text);
+  }
 
   /// Writes a line to stderr, unless it repeats the previous line.
   void progress(std::string line);
@@ -78,21 +79,40 @@ int run_admin(const Invocation& invocation, const core::Result<AdminOptions>& op
 /// The CommandSpec::run of a command with this body.
 std::function<int(const Invocation&)> calls(const AdminApi& api, AdminWork work);
 
-struct ApiRequest {
-  core::HttpMethod method = core::HttpMethod::get;
-  std::string target;
-  ApiJson body{};
-};
+/// The body of a command that reads `target` and prints it.
+template <class Response>
+AdminTask get_and_show(AdminCall& call, std::string target,
+                       std::string (*text)(const Reply<Response>&)) {
+  CO_TRY(const Reply<Response> reply, co_await call.client.get<Response>(std::move(target)));
+  co_return call.show(reply, text(reply));
+}
 
-/// Runs a command that sends one request and prints the response.
-int show_response(const Invocation& invocation, const AdminApi& api, const ApiRequest& request,
-                  const ResponseText& text);
+/// The CommandSpec::run of a command that always reads the same path.
+template <class Response>
+std::function<int(const Invocation&)> shows(const AdminApi& api, const char* target,
+                                            std::string (*text)(const Reply<Response>&)) {
+  return calls(api, [target, text](AdminCall& call) { return get_and_show(call, target, text); });
+}
 
-/// The CommandSpec::run of a command that always sends the same request.
-std::function<int(const Invocation&)> shows(const AdminApi& api, ApiRequest request,
-                                            ResponseText text);
+/// The path `collection/NAME` for the command's first argument. invalid: the argument is empty.
+core::Result<std::string> member_path(const AdminCall& call, const char* collection);
 
-/// A line for each of a response's `warnings`.
-std::string warnings_text(const ApiJson& response);
+/// The body of a command that reads `collection/NAME` or a path below it, and prints it.
+template <class Response>
+AdminTask show_member(AdminCall& call, const char* collection, const char* below,
+                      std::string (*text)(const Reply<Response>&)) {
+  CO_TRY(const std::string path, member_path(call, collection));
+  co_return co_await get_and_show(call, path + below, text);
+}
+
+template <class Response>
+std::function<int(const Invocation&)> shows_member(const AdminApi& api, const char* collection,
+                                                   std::string (*text)(const Reply<Response>&),
+                                                   const char* below = "") {
+  return calls(api, [=](AdminCall& call) { return show_member(call, collection, below, text); });
+}
+
+/// A line for each warning.
+std::string warnings_text(const std::vector<std::string>& warnings);
 
 }  // namespace app

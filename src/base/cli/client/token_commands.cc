@@ -11,6 +11,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/stream_client.h"
 #include "base/permit/token.h"
+#include "base/permit/token_messages.h"
 
 namespace app {
 namespace {
@@ -62,22 +63,20 @@ AdminTask create_token(AdminCall& call, std::string path) {
     token.expires_at_ms = adapters::AsioTimers().wall_now() +
                           std::chrono::ceil<std::chrono::milliseconds>(lifetime).count();
   }
-  const ApiJson body{{"name", name}, {"fields", permit::fields_of(token)}};
-  const auto done = co_await call.client.post(path, body);
+  const permit::NewAccessToken request{name, permit::fields_of(token)};
+  const auto done = co_await call.client.post<http::Done>(path, request);
   if (!done) co_return complain_about(call.command, name, done.error());
   co_return finish(call.command, print(permit::text_of(claim) + "\n"));
 }
 
 AdminTask list_tokens(AdminCall& call, std::string path) {
-  CO_TRY(const ApiJson response, co_await call.client.get(path));
-  const ApiJson list = json_field::list(response, "tokens");
-  co_return call.show(response, list.empty() ? "" : admin_table(list));
+  CO_TRY(const auto list, co_await call.client.get<permit::AccessTokenList>(path));
+  co_return call.show(list, list.tokens.empty() ? "" : admin_table(list.json["tokens"]));
 }
 
 AdminTask revoke_token(AdminCall& call, std::string path) {
   CO_TRY(const std::string name, token_name(call));
-  const auto done =
-      co_await call.client.change(core::HttpMethod::remove, path + "/" + name, nullptr);
+  const auto done = co_await call.client.remove<http::Done>(path + "/" + name);
   co_return done ? kDone : complain_about(call.command, name, done.error());
 }
 

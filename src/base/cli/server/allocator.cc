@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-// jemalloc reads this when it starts (docs/internals/decisions/0011). Freed memory goes back to the
+// jemalloc reads this when it starts (docs/internals/engine.md). Freed memory goes back to the
 // system after ten seconds also when nothing is allocated any more.
 extern "C" {
 [[gnu::used]] const char* malloc_conf = "background_thread:true";

@@ -8,6 +8,13 @@
 #include "base/core/json/json_reader.h"
 
 namespace drivers {
+
+/// An http::Error, or as much of one as a proxy or another server has sent.
+struct PartialError {
+  core::Defaulted<std::string> error{};
+  core::Defaulted<std::string> message{};
+};
+
 namespace {
 
 constexpr std::size_t kMaxQuotedBodyBytes = 300;  // A proxy may return a whole web page.
@@ -44,15 +51,16 @@ core::Result<std::string> admin_request_text(const ApiJson& body) {
 }  // namespace
 
 core::Error admin_error(const AdminApiName& api, unsigned status, std::string_view body) {
-  const ApiJson json = core::json_or_null<ApiJson>(body);
-  std::string text = json_field::text(json, "message");
+  const auto json = core::json_or_null<ApiJson>(body);
+  const auto sent = core::read_response<PartialError>(json).value_or(PartialError{});
+  std::string text = sent.message;
   const bool is_foreign = text.empty();
   if (is_foreign) text = body.substr(0, std::min(body.find_first_of("\r\n"), kMaxQuotedBodyBytes));
   if (is_foreign || api.quotes_status) {
     text =
         fmt::format("{} {}{}{}", status, core::http_reason(status), text.empty() ? "" : ": ", text);
   }
-  core::Error error(admin_errc(status, json_field::text(json, "error")), text);
+  core::Error error(admin_errc(status, sent.error), text);
   // An older node returns 405 for a POST to a route that it does not have.
   if (status == 405 || (status == 404 && is_foreign)) {
     error = core::fail(error.code, text, wrong_server_remedy(api)).value();
@@ -100,38 +108,15 @@ ports::Task<core::Result<ApiJson>> AdminClient::change(core::HttpMethod method, 
                        wrong_server_remedy(api_));
 }
 
-ports::Task<core::Result<ApiJson>> AdminClient::get(std::string target) {
-  return change(core::HttpMethod::get, std::move(target), nullptr);
-}
-
-ports::Task<core::Result<ApiJson>> AdminClient::post(std::string target, ApiJson body) {
-  return change(core::HttpMethod::post, std::move(target), std::move(body));
-}
-
 tl::unexpected<core::Error> AdminClient::unsupported(std::string problem) const {
   return core::fail(core::Errc::conflict, std::move(problem), wrong_server_remedy(api_));
 }
 
-std::uint64_t json_field::number(const ApiJson& object, const char* name) {
-  const auto found = object.find(name);
-  if (found == object.end() || !found->is_number_integer()) return 0;
-  const bool is_negative = !found->is_number_unsigned() && found->get<std::int64_t>() < 0;
-  return is_negative ? 0 : found->get<std::uint64_t>();
-}
-
-std::string json_field::text(const ApiJson& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_string() ? found->get<std::string>() : "";
-}
-
-bool json_field::flag(const ApiJson& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && *found == true;
-}
-
-ApiJson json_field::list(const ApiJson& object, const char* name) {
-  const auto found = object.find(name);
-  return found != object.end() && found->is_array() ? *found : ApiJson::array();
+tl::unexpected<core::Error> AdminClient::malformed(core::HttpMethod method, std::string_view target,
+                                                   const core::Error& error) const {
+  return core::fail(method == core::HttpMethod::get ? core::Errc::unavailable : core::Errc::unknown,
+                    fmt::format("the response from {} is malformed: {}", target, error.context),
+                    wrong_server_remedy(api_));
 }
 
 }  // namespace drivers

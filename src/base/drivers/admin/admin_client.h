@@ -2,11 +2,13 @@
 
 #include <cstdint>
 #include <memory>
-#include <nlohmann/json_fwd.hpp>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/core/json/message_codec.h"
+#include "base/http/messages.h"
 #include "base/ports/admin_channel.h"
 
 namespace drivers {
@@ -28,6 +30,13 @@ constexpr AdminApiName kContainerApiName{"api", "the URL of a container node"};
 /// unless the body has the code `unknown` or `corrupt`. 401 and 403 have the cause access_refused.
 core::Error admin_error(const AdminApiName& api, unsigned status, std::string_view body);
 
+/// A response, with the document that it was read from. The document also has the fields of a newer
+/// release, so --json prints that.
+template <class Message>
+struct Reply : Message {
+  ApiJson json;
+};
+
 /// The client of both services' admin APIs, for every release. Calls may overlap. They fail with
 /// the channel's error or with admin_error().
 class AdminClient {
@@ -39,11 +48,29 @@ class AdminClient {
   ports::Task<core::Result<std::string>> send(ports::AdminRequest request);
   ports::Task<core::Result<std::string>> get_text(std::string target);
 
-  /// These return a JSON object. A null `body` is sent as an empty object.
+  /// These fail if the response lacks a field of `Response`, or has one of another type. The error
+  /// is `unavailable` for a GET, and otherwise `unknown`.
+  template <class Response>
+  ports::Task<core::Result<Reply<Response>>> get(std::string target) {
+    return call<Response>(core::HttpMethod::get, std::move(target), nullptr);
+  }
+  template <class Response, class Request = http::NoFields>
+  ports::Task<core::Result<Reply<Response>>> post(std::string target, const Request& request = {}) {
+    return call<Response>(core::HttpMethod::post, std::move(target), core::json_of(request));
+  }
+  template <class Response, class Request>
+  ports::Task<core::Result<Reply<Response>>> put(std::string target, const Request& request) {
+    return call<Response>(core::HttpMethod::put, std::move(target), core::json_of(request));
+  }
+  template <class Response>
+  ports::Task<core::Result<Reply<Response>>> remove(std::string target) {
+    return call<Response>(core::HttpMethod::remove, std::move(target), nullptr);
+  }
+
+  /// The untyped part of these, which returns a JSON object. A null `body` is sent as an empty
+  /// object.
   ports::Task<core::Result<ApiJson>> change(core::HttpMethod method, std::string target,
                                             ApiJson body);
-  ports::Task<core::Result<ApiJson>> get(std::string target);
-  ports::Task<core::Result<ApiJson>> post(std::string target, ApiJson body);
 
   /// The `conflict` error for a response which shows that the server does not have the route.
   tl::unexpected<core::Error> unsupported(std::string problem) const;
@@ -54,20 +81,22 @@ class AdminClient {
   bool has_reached_node() const { return has_reached_node_; }
 
  private:
+  template <class Response>
+  ports::Task<core::Result<Reply<Response>>> call(core::HttpMethod method, std::string target,
+                                                  ApiJson body) {
+    CO_TRY(ApiJson json, co_await change(method, target, std::move(body)));
+    auto response = core::read_response<Response>(json);
+    if (!response) co_return malformed(method, target, response.error());
+    co_return Reply<Response>{std::move(*response), std::move(json)};
+  }
+
+  tl::unexpected<core::Error> malformed(core::HttpMethod method, std::string_view target,
+                                        const core::Error& error) const;
+
   std::shared_ptr<ports::AdminChannel> channel_;
   AdminApiName api_;
   bool has_sent_ = false;
   bool has_reached_node_ = false;
 };
 
-/// Readers for the fields of a response. A field that is missing or has another type reads as 0,
-/// empty or false. A negative number also reads as 0.
-namespace json_field {
-
-std::uint64_t number(const ApiJson& object, const char* name);
-std::string text(const ApiJson& object, const char* name);
-bool flag(const ApiJson& object, const char* name);
-ApiJson list(const ApiJson& object, const char* name);
-
-}  // namespace json_field
 }  // namespace drivers

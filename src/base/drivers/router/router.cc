@@ -49,11 +49,6 @@ JsonTask call_json_handler(const std::function<JsonTask(JsonRequest&)>& handler,
 
 }  // namespace
 
-JsonResult done_json(const core::Result<void>& done) {
-  TRY_VOID(done);
-  return nlohmann::ordered_json{{"done", true}};
-}
-
 core::Result<JsonRequest> RouteCall::json_request() const {
   const core::HttpRequest& http = exchange.request();
   JsonRequest request{.method = http.method, .query = std::string(target.query)};
@@ -115,7 +110,7 @@ bool has_ignored_dry_run(const RouteCall& call) {
   // The body of a stream or of an upload is the user's data.
   const http::RouteSpec& route = *call.match.route;
   const bool is_data = !call.table.api.has_json_errors && route.max_body_bytes != http::kNoBody;
-  if (is_data || route.details.request.starts_with('@')) return false;
+  if (is_data || !route.details.request.media_types.empty()) return false;
   if (call.table.has_preview(route) || !may_name_dry_run(request.body)) return false;
   const auto body = core::read_json_body(request.body);
   return body && std::ranges::any_of(kDryRunSpellings, [&body](const char* name) {

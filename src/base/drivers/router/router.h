@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "base/core/json/message_codec.h"
+#include "base/http/messages.h"
 #include "base/http/route_table.h"
 #include "base/http/target.h"
 #include "base/ports/http.h"
@@ -18,9 +20,6 @@ namespace drivers {
 
 using JsonResult = core::Result<nlohmann::ordered_json>;
 using JsonTask = ports::Task<JsonResult>;
-
-/// Returns `{"done": true}`, or the error.
-JsonResult done_json(const core::Result<void>& done);
 
 /// The decoded input of a JSON handler. It outlives the handler's task, which may modify it.
 struct JsonRequest {
@@ -62,7 +61,17 @@ struct Route {
   /// These two run on the logic thread. The connection's thread parses and formats the JSON.
   using Immediate = JsonResult (*)(Context&, JsonRequest&);
   using Waiting = JsonTask (*)(Context&, JsonRequest&);
-  using Handler = std::variant<Raw, Immediate, Waiting, NoRoute>;
+
+  /// A function with the messages of its signature. See base/drivers/router/typed_handler.h.
+  struct Handler {
+    template <class Function>
+    Handler(Function plain, http::BodySpec takes = {}, http::BodySpec returns = {})
+        : function(plain), request(takes), response(returns) {}
+
+    std::variant<Raw, Immediate, Waiting, NoRoute> function;
+    http::BodySpec request;
+    http::BodySpec response;
+  };
 
   http::Methods methods;
   std::string_view pattern;
@@ -101,8 +110,11 @@ class Router {
       : table_{std::move(api)} {
     for (const RouteSection<Context>& section : sections) {
       for (const Row& row : section.routes) {
+        http::RouteDetails details = row.details;
+        if (!details.request.is_stated()) details.request = row.handler.request;
+        if (!details.response.is_stated()) details.response = row.handler.response;
         table_.routes.push_back({row.methods, row.pattern, row.grant, row.max_body_bytes,
-                                 row.summary, row.details, section.title});
+                                 row.summary, details, section.title});
         handlers_.push_back(row.handler);
       }
     }
@@ -126,7 +138,8 @@ class Router {
                              const RouteCall& call) const {
     const http::RouteSpec* route = call.match.route;
     if (route == nullptr) return router_detail::refuse_route(call, {});
-    const auto& handler = handlers_[static_cast<std::size_t>(route - table_.routes.data())];
+    const auto& handler =
+        handlers_[static_cast<std::size_t>(route - table_.routes.data())].function;
     if (const auto* how = std::get_if<NoRoute>(&handler)) {
       return router_detail::refuse_route(call, *how);
     }

@@ -112,21 +112,17 @@ ports::Task<core::Result<void>> DriveFiles::unmount(std::string drive) {
   co_return co_await found->unmount();
 }
 
-ports::Task<core::Result<DriveResponse>> DriveFiles::access(std::string drive,
-                                                            DriveRequest request) {
+template <auto kFunction, class... Arguments>
+ports::Task<std::invoke_result_t<decltype(kFunction), std::string, Arguments...>>
+DriveFiles::access(std::string drive, std::optional<std::string> seeding, Arguments... arguments) {
   CO_TRY(DriveMonitor* const found, find(drive));
-  co_return co_await found->access(std::move(request));
-}
-
-ports::Task<core::Result<void>> DriveFiles::seed(std::string drive, DriveRequest request) {
-  const auto response = co_await access(std::move(drive), std::move(request));
-  co_return without_value(response);
+  auto request = DriveOperations::request<kFunction>(found->path(), arguments...);
+  const auto reply = co_await found->access(std::move(request.bytes), std::move(seeding));
+  co_return ports::decode_reply<typename decltype(request)::Reply>(reply);
 }
 
 ports::Task<core::Result<PathState>> DriveFiles::inspect(std::string drive, std::string path) {
-  const DriveRequest request{.operation = DriveOperation::inspect, .path = path};
-  CO_TRY(const DriveResponse response, co_await access(drive, request));
-  co_return response.path;
+  return access<inspect_drive_path>(drive, std::nullopt, path);
 }
 
 ports::Task<core::Result<PathState>> DriveFiles::inspect_local(std::string path) {
@@ -137,35 +133,25 @@ ports::Task<core::Result<PathState>> DriveFiles::inspect_local(std::string path)
 
 ports::Task<core::Result<PathState>> DriveFiles::inspect_host_path(std::string path) {
   constexpr core::Time kTimeout = std::chrono::seconds(3);  // Shorter than a deploy waits.
-  const DriveRequest request{.operation = DriveOperation::inspect, .path = path};
-  CO_TRY(const DriveResponse response, co_await binder_for(path).call(request, kTimeout));
-  co_return response.path;
+  return binder_for(path).call(DriveOperations::request<inspect_drive_path>("", path),
+                               drive_timeout(path, kTimeout));
 }
 
 ports::Task<core::Result<std::string>> DriveFiles::upload_digest(std::string drive,
                                                                  std::string path) {
-  const DriveRequest request{.operation = DriveOperation::upload_digest, .path = path};
-  DriveResponse response;
-  if (drive.empty()) {
-    CO_TRY(response, co_await volume_seeder_.call(request, std::nullopt));
-  } else {
-    CO_TRY(response, co_await access(drive, request));
-  }
-  co_return response.text.value_or("");
+  if (!drive.empty()) return access<digest_drive_path>(drive, "", path);
+  return volume_seeder_.call(DriveOperations::request<digest_drive_path>("", path));
 }
 
 ports::Task<core::Result<std::string>> DriveFiles::prepare(std::string drive, std::string path) {
-  const DriveRequest request{.operation = DriveOperation::prepare, .path = path};
-  CO_TRY(const DriveResponse response, co_await access(drive, request));
-  co_return response.text.value_or("");
+  return access<prepare_path>(drive, std::nullopt, path);
 }
 
 ports::Task<core::Result<std::optional<std::string>>> DriveFiles::begin_seed(std::string drive,
                                                                              std::string path,
                                                                              std::string token) {
-  const DriveRequest request{.operation = DriveOperation::begin_seed, .path = path, .token = token};
-  CO_TRY(const DriveResponse response, co_await access(drive, request));
-  if (!response.text) co_return std::nullopt;
+  CO_TRY(const bool is_needed, co_await access<begin_drive_seed>(drive, std::nullopt, path, token));
+  if (!is_needed) co_return std::nullopt;
   const auto create = [folder = seed_folder(),
                        token]() -> core::Result<std::optional<std::string>> {
     if (const int error = make_directories(folder))
@@ -191,22 +177,15 @@ std::string DriveFiles::seed_progress(const std::string& drive, const std::strin
 
 ports::Task<core::Result<void>> DriveFiles::commit_seed(std::string drive, std::string path,
                                                         std::string token) {
-  const DriveRequest request{.operation = DriveOperation::commit_seed,
-                             .path = path,
-                             .token = token,
-                             .source = seed_folder() + "/" + token};
-  CO_TRY_VOID(co_await seed(drive, request));
-  co_return co_await remove_local(request.source);
+  const std::string source = seed_folder() + "/" + token;
+  CO_TRY_VOID(co_await access<commit_drive_seed>(drive, token, path, token, source));
+  co_return co_await remove_local(source);
 }
 
 ports::Task<core::Result<void>> DriveFiles::abort_seed(std::string drive, std::string path,
                                                        std::string token) {
-  const DriveRequest request{.operation = DriveOperation::abort_seed,
-                             .path = path,
-                             .token = token,
-                             .source = seed_folder() + "/" + token};
-  CO_TRY_VOID(co_await remove_local(request.source));
-  co_return co_await seed(drive, request);
+  CO_TRY_VOID(co_await remove_local(seed_folder() + "/" + token));
+  co_return co_await access<abort_drive_seed>(drive, token, path, token);
 }
 
 DriveWorker& DriveFiles::binder_for(const std::string& path) {
@@ -215,10 +194,10 @@ DriveWorker& DriveFiles::binder_for(const std::string& path) {
 
 ports::Task<core::Result<ports::Subpath>> DriveFiles::find_subpath(std::string root,
                                                                    std::string path) {
-  const DriveRequest request{.operation = DriveOperation::find_subpath, .root = root, .path = path};
-  CO_TRY(const DriveResponse response,
-         co_await binder_for(root).call(request, options_.hung_after));
-  co_return ports::Subpath{response.path.absolute, response.path.is_empty};
+  auto finding = binder_for(root).call(DriveOperations::request<find_volume_subpath>(root, path),
+                                       drive_timeout(root, options_.hung_after));
+  CO_TRY(const PathState found, co_await std::move(finding));
+  co_return ports::Subpath{found.absolute, found.is_empty};
 }
 
 ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::string owner,
@@ -231,8 +210,9 @@ ports::Task<core::Result<void>> DriveFiles::create_once(std::string path, std::s
   CO_TRY(const auto stored, co_await std::move(reading));
   if (stored == record) co_return core::Result<void>();
 
-  const DriveRequest request{.operation = DriveOperation::create_directory, .root = path};
-  CO_TRY_VOID(co_await binder_for(path).call(request, options_.hung_after));
+  auto creating = binder_for(path).call(DriveOperations::request<create_if_missing>(path),
+                                        drive_timeout(path, options_.hung_after));
+  CO_TRY_VOID(co_await std::move(creating));
   const auto write = [folder, name, record]() -> core::Result<void> {
     TRY_VOID(create_if_missing(folder));
     return replace_file(folder, name, record);
@@ -267,9 +247,7 @@ ports::Task<core::Result<std::string>> DriveFiles::keep_directory(ports::SharedU
 ports::Task<core::Result<void>> DriveFiles::seed_path(std::string drive, std::string path,
                                                       ports::SharedUpload upload,
                                                       std::string token) {
-  return seed(
-      drive,
-      {.operation = DriveOperation::seed_path, .path = path, .token = token, .upload = upload});
+  return access<seed_drive_path>(drive, token, path, token, upload);
 }
 
 ports::Task<core::Result<void>> DriveFiles::begin_volume_seed(std::string token) {
@@ -285,16 +263,13 @@ ports::Task<core::Result<void>> DriveFiles::finish_volume_seed(std::string token
                                                                std::string directory,
                                                                ports::SharedUpload upload) {
   const std::string name = fingerprint_of(token);  // The token comes from a label.
-  const DriveRequest request{.operation = DriveOperation::finish_volume_seed,
-                             .root = directory,
-                             .token = name,
-                             .upload = upload,
-                             .record = options_.keep_dir + "/seeding/" + name};
-  const auto look = [record = request.record] { return exists(record); };
+  const std::string record = options_.keep_dir + "/seeding/" + name;
+  const auto look = [record] { return exists(record); };
   auto looking = uploader_.run(look);
   CO_TRY(const bool is_incomplete, co_await std::move(looking));
-  if (is_incomplete) CO_TRY_VOID(co_await volume_seeder_.call(request, std::nullopt));
-  co_return core::Result<void>();
+  if (!is_incomplete) co_return core::Result<void>();
+  auto request = DriveOperations::request<complete_volume_seed>(directory, record, name, upload);
+  co_return co_await volume_seeder_.call(std::move(request));
 }
 
 }  // namespace adapters

@@ -78,8 +78,10 @@ class DriveFiles final : public ports::HostFiles, public ports::DriveMounts {
   std::string seed_folder() const { return options_.keep_dir + "/image-files"; }
   ports::Task<core::Result<void>> remove_local(std::string path);
   DriveWorker& binder_for(const std::string& path);
-  ports::Task<core::Result<DriveResponse>> access(std::string drive, DriveRequest request);
-  ports::Task<core::Result<void>> seed(std::string drive, DriveRequest request);
+  /// Calls the function with the drive's root and the arguments; see DriveMonitor::access().
+  template <auto kFunction, class... Arguments>
+  ports::Task<std::invoke_result_t<decltype(kFunction), std::string, Arguments...>> access(
+      std::string drive, std::optional<std::string> seeding, Arguments... arguments);
 
   ports::asio::any_io_executor executor_;
   ports::Timers& timers_;

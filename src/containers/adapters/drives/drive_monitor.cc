@@ -17,6 +17,7 @@ using container::DriveState;
 /// Allows for an attempt with each kind of client.
 constexpr core::Time kMountCallTimeout = 2 * kCephMountTimeout + std::chrono::seconds(10);
 constexpr core::Time kUnmountCallTimeout = std::chrono::seconds(5);
+constexpr const char* kMountReplaced = "the drive's mount was removed or replaced";
 
 /// The kernel keeps this entry for as long as a FUSE or NFS file system can hold dirty pages.
 /// 0: there is none.
@@ -61,9 +62,9 @@ void DriveMonitor::follow_mount() {
   if (epoch_ > 0 && mount == mount_ && client == ceph_.client) return;
   mount_ = std::move(mount);
   ++epoch_;
-  for (DriveWorker* worker : {&prober_, &preparer_, &flusher_}) worker->abandon();
+  for (DriveWorker* worker : {&prober_, &preparer_, &flusher_}) worker->abandon(kMountReplaced);
   for (const auto& [token, seeder] : seeders_) {
-    if (const auto worker = seeder.lock()) worker->abandon();
+    if (const auto worker = seeder.lock()) worker->abandon(kMountReplaced);
   }
   is_probing_ = false;
   latest_ = {};
@@ -94,13 +95,12 @@ void DriveMonitor::poll() {
 
 ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {
   if (epoch != epoch_) co_return;
-  const DriveRequest request{
-      .root = config_.path,
-      .probe = {.node = options_.node,
-                .is_replicated = config_.is_replicated,
-                .may_mark = config_.ceph && latest_.mark.id.empty(),
-                .generation = config_.is_replicated ? options_.generation : 1},
-      .lock = run_file(mount_.id + ".lock")};
+  const ProbeOptions options{.node = options_.node,
+                             .is_replicated = config_.is_replicated,
+                             .may_mark = config_.ceph && latest_.mark.id.empty(),
+                             .generation = config_.is_replicated ? options_.generation : 1};
+  auto request = DriveOperations::request<lock_and_probe>(config_.path,
+                                                          run_file(mount_.id + ".lock"), options);
   const auto timer = std::make_shared<ports::asio::steady_timer>(executor_, options_.hung_after);
   timer->async_wait(
       [this, epoch, running = std::weak_ptr(timer)](const boost::system::error_code&) {
@@ -108,14 +108,14 @@ ports::Task<void> DriveMonitor::probe(std::uint64_t epoch) {
         set_state(DriveState::hung, not_responding(config_.path).context);
         has_timed_out_ = true;
       });
-  const auto response = co_await prober_.call(request, std::nullopt);
+  const auto response = co_await prober_.call(std::move(request));
   follow_mount();
   probed_->notify_all();
   if (epoch != epoch_) co_return;
   const bool was_hung = has_timed_out_ && state_ == DriveState::hung;
   is_probing_ = false;
   if (response) {
-    accept(response->probe);
+    accept(*response);
   } else if (was_hung && response.error().code == core::Errc::unknown) {
     set_state(DriveState::hung, not_responding(config_.path).context);
   } else if (config_.ceph && response.error().code == core::Errc::fenced) {
@@ -196,23 +196,24 @@ std::optional<ports::HostDrive> DriveMonitor::host_drive() const {
                           .generation = latest_.mark.generation};
 }
 
-ports::Task<core::Result<DriveResponse>> DriveMonitor::access(DriveRequest request) {
+ports::Task<core::Result<std::string>> DriveMonitor::access(std::string request,
+                                                            std::optional<std::string> seeding) {
   follow_mount();
   if (!status().responds()) {
     co_return core::fail(
         core::Errc::unavailable,
         fmt::format("drive {} is currently unavailable on this node", config_.name));
   }
-  request.root = config_.path;
-  // Every start makes these calls, and must not wait for another instance's seeding.
-  const bool is_quick = request.operation == DriveOperation::prepare ||
-                        request.operation == DriveOperation::inspect ||
-                        request.operation == DriveOperation::begin_seed;
-  if (is_quick) co_return co_await preparer_.call(std::move(request), options_.hung_after);
+  // Every start makes the other calls, and must not wait for another instance's seeding.
+  if (!seeding) {
+    auto sending =
+        preparer_.send(std::move(request), drive_timeout(config_.path, options_.hung_after));
+    co_return co_await std::move(sending);
+  }
   const auto worker = std::make_shared<DriveWorker>(executor_, timers_);
   std::erase_if(seeders_, [](const auto& seeder) { return seeder.second.expired(); });
-  seeders_.emplace(request.token, worker);
-  co_return co_await worker->call(std::move(request), std::nullopt);
+  seeders_.emplace(*seeding, worker);
+  co_return co_await worker->send(std::move(request), std::nullopt);
 }
 
 std::string DriveMonitor::progress(const std::string& token) const {
@@ -239,32 +240,27 @@ ports::Task<core::Result<void>> DriveMonitor::flush(std::vector<std::string> pat
   if (!is_accessible()) co_return core::fail(core::Errc::unavailable, problem_);
   CO_TRY_VOID(check_no_detached_cache());
   const std::uint64_t epoch = epoch_;
-  const DriveRequest request{
-      .operation = DriveOperation::flush,
-      .root = config_.path,
-      .paths = std::move(paths),
-      .id = history_.id,
-      .probe = {.node = options_.node, .file = "flush", .is_replicated = config_.is_replicated},
-      .lock = run_file(mount_.id + ".flush")};
-  const auto response = co_await flusher_.call(request, std::nullopt);
+  const ProbeOptions options{
+      .node = options_.node, .file = "flush", .is_replicated = config_.is_replicated};
+  auto request = DriveOperations::request<lock_and_flush>(
+      config_.path, run_file(mount_.id + ".flush"), options, history_.id, paths);
+  const auto response = co_await flusher_.call(std::move(request));
   follow_mount();
-  if (epoch == epoch_) co_return without_value(response);
-  co_return core::fail(core::Errc::unknown, "the drive's mount was removed or replaced");
+  if (epoch == epoch_) co_return response;
+  co_return core::fail(core::Errc::unknown, kMountReplaced);
 }
 
-ports::Task<core::Result<DriveResponse>> DriveMonitor::manage(DriveOperation operation,
-                                                              core::Time timeout) {
+template <class Reply>
+ports::Task<core::Result<Reply>> DriveMonitor::manage(WorkerRequest<Reply> request,
+                                                      core::Time timeout) {
   if (!config_.ceph) {
     co_return core::fail(core::Errc::invalid,
                          fmt::format("drive {} does not have `type: cephfs`", config_.name));
   }
-  const DriveRequest request{.operation = operation,
-                             .root = config_.path,
-                             .ceph = *config_.ceph,
-                             .record = run_file("ceph")};
   const core::Time deadline = timers_.now() + timeout;
-  const auto response = co_await mounter_.call(request, timeout);
-  if (!response && timers_.now() >= deadline) mounter_.abandon();
+  auto calling = mounter_.call(std::move(request), drive_timeout(config_.path, timeout));
+  const auto response = co_await std::move(calling);
+  if (!response && timers_.now() >= deadline) mounter_.abandon(kMountReplaced);
   follow_mount();
   if (ceph_.client.empty() && !response) set_state(DriveState::unmounted, response.error().context);
   co_return response;
@@ -272,15 +268,18 @@ ports::Task<core::Result<DriveResponse>> DriveMonitor::manage(DriveOperation ope
 
 ports::Task<void> DriveMonitor::unmount_if_dead() {
   const std::string client = ceph_.client;
-  const auto cause = co_await manage(DriveOperation::check_client, kUnmountCallTimeout);
-  if (!cause || !cause->text || client != ceph_.client) co_return;
+  const auto request = DriveOperations::request<check_ceph_client>(config_.path, run_file("ceph"));
+  const auto cause = co_await manage(request, kUnmountCallTimeout);
+  if (!cause || !*cause || client != ceph_.client) co_return;
   (void)co_await unmount();
   if (!ceph_.client.empty()) co_return;
-  set_state(DriveState::unmounted, *cause->text + "; the daemon mounts it again automatically");
+  set_state(DriveState::unmounted, **cause + "; the daemon mounts it again automatically");
 }
 
 ports::Task<core::Result<void>> DriveMonitor::mount() {
-  CO_TRY_VOID(co_await manage(DriveOperation::mount, kMountCallTimeout));
+  const auto request = DriveOperations::request<mount_ceph>(config_.ceph.value_or(CephOptions()),
+                                                            config_.path, run_file("ceph"));
+  CO_TRY_VOID(co_await manage(request, kMountCallTimeout));
   options_.log_info(
       fmt::format("drive {} is mounted as Ceph client {}", config_.name, ceph_.client));
   poll();
@@ -293,11 +292,12 @@ ports::Task<core::Result<void>> DriveMonitor::unmount() {
     co_await kill_writers_(config_.name);
     if (client != ceph_.client) co_return core::Result<void>();
   }
-  if (mounter_.is_busy()) mounter_.abandon();
-  const auto removed = co_await manage(DriveOperation::unmount, kUnmountCallTimeout);
+  if (mounter_.is_busy()) mounter_.abandon(kMountReplaced);
+  const auto request = DriveOperations::request<unmount_ceph>(run_file("ceph"));
+  const auto removed = co_await manage(request, kUnmountCallTimeout);
   if (removed) co_return core::Result<void>();
   // The kernel client can block its caller after the mount is detached. A new worker finishes.
-  co_return without_value(co_await manage(DriveOperation::unmount, kUnmountCallTimeout));
+  co_return co_await manage(request, kUnmountCallTimeout);
 }
 
 }  // namespace adapters

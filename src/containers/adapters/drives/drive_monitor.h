@@ -52,9 +52,12 @@ class DriveMonitor {
   /// None: the drive does not respond.
   std::optional<ports::HostDrive> host_drive() const;
 
-  /// Prepares or seeds a path. Sets the request's root. A seeding has no timeout, and its
-  /// worker is killed when the caller is cancelled.
-  ports::Task<core::Result<DriveResponse>> access(DriveRequest request);
+  const std::string& path() const { return config_.path; }
+
+  /// Sends an encoded request. A `seeding` is a token for progress(); the request then has no
+  /// timeout, and a worker of its own, which is killed when the caller is cancelled.
+  ports::Task<core::Result<std::string>> access(std::string request,
+                                                std::optional<std::string> seeding);
   std::string progress(const std::string& token) const;
   ports::Task<core::Result<void>> flush(std::vector<std::string> paths);
   ports::Task<core::Result<void>> mount();
@@ -78,7 +81,8 @@ class DriveMonitor {
   ports::Task<void> unmount_if_dead();
   void accept(const ProbeResult& result);
   core::Result<void> check_no_detached_cache();
-  ports::Task<core::Result<DriveResponse>> manage(DriveOperation operation, core::Time timeout);
+  template <class Reply>
+  ports::Task<core::Result<Reply>> manage(WorkerRequest<Reply> request, core::Time timeout);
   void set_state(container::DriveState state, const std::string& problem);
   std::string run_file(const std::string& suffix) const;
 
@@ -108,9 +112,5 @@ class DriveMonitor {
   DriveWorker flusher_{executor_, timers_};
   DriveWorker mounter_{executor_, timers_};
 };
-
-inline core::Result<void> without_value(const core::Result<DriveResponse>& response) {
-  return response.map([](const DriveResponse&) {});
-}
 
 }  // namespace adapters

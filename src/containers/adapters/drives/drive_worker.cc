@@ -1,173 +1,181 @@
 #include "containers/adapters/drives/drive_worker.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <sys/mman.h>
-#include <sys/socket.h>
+#include <sys/file.h>
 
-#include <array>
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
-#include <filesystem>
 
-#include "base/adapters/await.h"
 #include "base/adapters/clock/asio_timers.h"
 #include "base/adapters/files/file.h"
-#include "base/adapters/process/process.h"
-#include "base/core/encoding/codec.h"
+#include "base/adapters/files/shared_folder.h"
+#include "base/adapters/files/whole_file.h"
+#include "base/core/path.h"
 #include "base/ports/concurrency.h"
+#include "containers/adapters/drives/drive_flush.h"
+#include "containers/adapters/drives/seed_directory.h"
+#include "containers/adapters/drives/upload_files.h"
+#include "containers/adapters/uploads/read_upload.h"
 
 namespace adapters {
-
-namespace asio = ports::asio;
-
 namespace {
 
-/// Long enough for the calls of one deploy to share a process.
-constexpr core::Time kWorkerIdleTime = std::chrono::seconds(15);
-constexpr std::uint64_t kMaxResponseBytes = 16 << 20;  // The largest is a list of snapshots.
+namespace fs = std::filesystem;
+
+File lock_worker_file(const std::string& path) {
+  File lock = File::open(path, O_RDONLY | O_CREAT, 0600);
+  if (lock) ::flock(lock.fd(), LOCK_EX);
+  return lock;
+}
+
+/// Creates the parent of a path that is to be seeded, and returns the absolute path.
+core::Result<std::string> prepare_seed_path(const std::string& root, const std::string& path) {
+  TRY_VOID(prepare_path(root, fs::path(path).parent_path().string()));
+  return root + "/" + path;
+}
+
+ports::Task<void> send_and_abandon(Worker& worker, ports::Task<core::Result<std::string>> sending,
+                                   core::Result<std::string>& reply) {
+  reply = co_await std::move(sending);
+  worker.abandon();
+}
 
 }  // namespace
 
-struct DriveWorker::Process {
-  explicit Process(const asio::any_io_executor& executor)
-      : socket(executor), changed(std::make_shared<ports::Signal>(executor)) {}
-
-  void end(const std::string& reason) {
-    if (!end_reason.empty()) return;
-    end_reason = reason;
-    abandon_child(pid);
-    boost::system::error_code ignored;
-    socket.close(ignored);
-    changed->notify_all();
+core::Result<std::string> prepare_path(const std::string& root, const std::string& path) {
+  TRY_VOID(read_drive_id(root));  // Nothing may be created in the bare mount point.
+  if (path.empty()) return root;
+  std::string whole = root + "/" + path;
+  TRY_VOID(create_if_missing(whole));
+  // A link could lead out of the drive, or to another service's data.
+  std::error_code error;
+  const fs::path real_root = fs::canonical(root, error);
+  const fs::path real = fs::canonical(whole, error);
+  if (error || real != real_root / path) {
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format("{} goes through a symbolic link, which is not allowed on a drive", whole));
   }
-
-  /// An idle worker sends nothing, so its socket is readable only after it has exited.
-  bool has_ended() {
-    pollfd closed{.fd = socket.native_handle(), .events = POLLIN, .revents = 0};
-    return !end_reason.empty() || (!is_busy && ::poll(&closed, 1, 0) > 0);
-  }
-
-  asio::local::stream_protocol::socket socket;
-  std::shared_ptr<ports::Signal> changed;
-  File output;
-  pid_t pid = -1;
-  bool is_busy = false;
-  std::string end_reason;
-};
-
-DriveWorker::DriveWorker(const asio::any_io_executor& executor, ports::Timers& timers)
-    : executor_(executor), timers_(timers) {}
-
-DriveWorker::~DriveWorker() {
-  abandon();
+  return whole;
 }
 
-core::Result<void> DriveWorker::start() {
-  abandon();
-  auto process = std::make_shared<Process>(executor_);
-  process->output = File(::memfd_create("drive_worker_output", MFD_CLOEXEC));
-  std::array<int, 2> ends{};
-  if (!process->output || ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-    return disk_failure("cannot start", kDriveWorkerCommand);
+core::Result<PathState> find_volume_subpath(const std::string& root, const std::string& path) {
+  std::error_code error;
+  const fs::path real_root = fs::canonical(root, error);
+  const fs::path real = error ? fs::path() : fs::canonical(real_root / path, error);
+  if (error) {
+    return core::fail(core::Errc::invalid, error == std::errc::no_such_file_or_directory
+                                               ? "it does not exist"
+                                               : error.message());
   }
-  const File child_end(ends[1]);
-  process->socket.assign(asio::local::stream_protocol(), ends[0]);
-  const int output = process->output.fd();
-  const File stream = std::move(output_);
-  const StartOptions options{.input = child_end.fd(),
-                             .output = stream ? stream.fd() : output,
-                             .errors = output,
-                             .isolation = Isolation::session};
-  TRY(process->pid, start_program({"/proc/self/exe", kDriveWorkerCommand}, options));
-  process_ = std::move(process);
+  if (!core::is_within(real.string(), real_root.string())) {
+    return core::fail(core::Errc::invalid, "a symbolic link leads out of the volume");
+  }
+  return inspect_path(real.string());
+}
+
+core::Result<PathState> inspect_drive_path(const std::string& root, const std::string& path) {
+  if (!root.empty()) TRY_VOID(read_drive_id(root));  // A bare mount point proves nothing.
+  return inspect_path(root + "/" + path);
+}
+
+core::Result<std::string> digest_drive_path(const std::string& root, const std::string& path) {
+  if (!root.empty()) TRY_VOID(read_drive_id(root));
+  return read_upload_digest(root + "/" + path);
+}
+
+core::Result<bool> begin_drive_seed(const std::string& root, const std::string& path,
+                                    const std::string& token) {
+  if (path.empty()) return false;
+  TRY(const std::string whole, prepare_seed_path(root, path));
+  TRY(const auto directory, begin_seeding(whole, token));
+  return directory.has_value();
+}
+
+core::Result<void> commit_drive_seed(const std::string& root, const std::string& path,
+                                     const std::string& token, const std::string& source) {
+  if (path.empty()) return {};
+  TRY(const std::string whole, prepare_seed_path(root, path));
+  TRY_VOID(fill_seeding(whole, token, source));
+  return commit_seeding(whole, token);
+}
+
+core::Result<void> abort_drive_seed(const std::string& root, const std::string& path,
+                                    const std::string& token) {
+  if (path.empty()) return {};
+  TRY(const std::string whole, prepare_seed_path(root, path));
+  return abort_seeding(whole, token);
+}
+
+core::Result<void> seed_drive_path(const std::string& root, const std::string& path,
+                                   const std::string& token, const ports::SharedUpload& upload) {
+  if (path.empty()) return {};
+  TRY(const std::string whole, prepare_seed_path(root, path));
+  return create_from_upload(whole, *upload, token);
+}
+
+core::Result<void> complete_volume_seed(const std::string& directory, const std::string& record,
+                                        const std::string& token,
+                                        const ports::SharedUpload& upload) {
+  TRY(const bool is_incomplete, exists(record));
+  if (!is_incomplete) return {};
+  if (!upload) {
+    return core::fail(core::Errc::invalid,
+                      "its seeding was interrupted; deploy again with the bind's source present");
+  }
+  TRY_VOID(fill_from_upload(directory, *upload, token));
+  TRY_VOID(remove_file(record));
+  sync_directory_or_die(fs::path(record).parent_path());
   return {};
 }
 
-ports::Task<void> DriveWorker::exchange(std::shared_ptr<Process> process, std::string bytes,
-                                        std::shared_ptr<Outcome> outcome) {
-  // After a socket error, the following steps fail too.
-  co_await asio::async_write(process->socket, asio::buffer(bytes), kAwait);
-  std::uint64_t size = 0;
-  co_await asio::async_read(process->socket, asio::buffer(&size, sizeof size), kAwait);
-  bytes.assign(std::min(size, kMaxResponseBytes), '\0');
-  const auto [error, count] =
-      co_await asio::async_read(process->socket, asio::buffer(bytes), kAwait);
-  auto response = core::decoded<DriveResponse>(bytes);
-  process->is_busy = false;
-  if (error || !response) {
-    const std::string line = last_line_of(process->output.fd());
-    process->end("the drive worker process exited" + (line.empty() ? "" : ": " + line));
-  } else if (response->error) {
-    const DriveResponse::Failure& failure = *response->error;
-    outcome->emplace(core::fail(failure.code, failure.problem, failure.remedy));
-    (*outcome)->error().cause = failure.cause;
-  } else {
-    outcome->emplace(std::move(response));
-  }
-  process->changed->notify_all();
+core::Result<ProbeResult> lock_and_probe(const std::string& root, const std::string& lock,
+                                         const ProbeOptions& options) {
+  const File locked = lock_worker_file(lock);
+  return probe_drive(root, options);
 }
 
-ports::Task<core::Result<DriveResponse>> DriveWorker::call(DriveRequest request,
-                                                           std::optional<core::Time> timeout) {
-  if (!process_ || process_->has_ended()) CO_TRY_VOID(start());
-  const std::shared_ptr<Process> process = process_;
-  used_at_ = timers_.now();
-  std::optional<core::Time> deadline;
-  if (timeout) deadline = used_at_ + *timeout;
-  std::shared_ptr<Outcome> outcome;
-  while (process->end_reason.empty()) {
-    if (outcome && *outcome) co_return std::move(**outcome);
-    if (!outcome && !process->is_busy) {
-      process->is_busy = true;
-      outcome = std::make_shared<Outcome>();
-      ports::spawn(executor_,
-                   exchange(process, with_length_prefix(core::encoded(request)), outcome));
-      continue;
-    }
-    const bool is_in_time = co_await wait_for_signal(process->changed, timers_, deadline);
-    if (!is_in_time) co_return tl::unexpected(not_responding(request.root));
-  }
-  co_return core::fail(core::Errc::unknown, process->end_reason);
+core::Result<void> lock_and_flush(const std::string& root, const std::string& lock,
+                                  const ProbeOptions& options, const std::string& drive_id,
+                                  const std::vector<std::string>& paths) {
+  const File locked = lock_worker_file(lock);
+  TRY(const std::string id, read_drive_id(root));
+  for (const std::string& path : paths) TRY_VOID(flush_path(root, path));
+  // A client that has lost its session can report a successful sync of data that it still caches.
+  TRY(const ProbeResult probe, probe_drive(root, options));
+  if (probe.mark.id == id && (drive_id.empty() || drive_id == id)) return {};
+  return core::fail(core::Errc::conflict,
+                    root + " has another drive ID than before; mount the original drive");
 }
 
-void DriveWorker::abandon() {
-  if (process_) process_->end("the drive's mount was removed or replaced");
-  process_.reset();
+core::Result<void> create_if_missing(const std::string& directory) {
+  TRY(const bool is_there, exists(directory));
+  const int error = is_there ? 0 : make_shared_directories(directory);
+  if (error != 0) return disk_failure("cannot create", directory, error);
+  return {};
 }
 
-void DriveWorker::stop_if_idle() {
-  if (process_.use_count() == 1 && timers_.now() - used_at_ > kWorkerIdleTime) abandon();
+core::Result<PathState> inspect_path(const std::string& path) {
+  std::error_code error;
+  const fs::file_status status = fs::status(path, error);
+  if (status.type() == fs::file_type::not_found) return PathState{.absolute = path};
+  if (error) return disk_failure("cannot inspect", path, error.value());
+  const bool is_directory = fs::is_directory(status);
+  return PathState{.absolute = path,
+                   .exists = true,
+                   .is_empty = is_directory && fs::is_empty(path, error),
+                   .is_file = !is_directory};
 }
 
-std::string DriveWorker::progress() const {
-  return process_ ? last_line_of(process_->output.fd()) : "";
+void run_drive_worker() {
+  DriveOperations::serve(kDriveWorkerCommand);
 }
 
-bool DriveWorker::is_busy() const {
-  return process_ && process_->is_busy;
-}
-
-ports::Task<bool> wait_for_signal(std::shared_ptr<ports::Signal> signal, ports::Timers& timers,
-                                  std::optional<core::Time> deadline) {
-  const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
-  if (deadline && timers.now() >= *deadline) co_return false;
-  // `wait() || sleep_until()` would start to wait later, and could miss a notification.
-  const auto executor = co_await asio::this_coro::executor;
-  asio::steady_timer timer(executor);
-  if (deadline) {
-    timer.expires_after(*deadline - timers.now());
-    timer.async_wait([signal](const boost::system::error_code& cancelled) {
-      if (!cancelled) signal->notify_all();
-    });
-  }
-  co_await signal->wait();
-  co_return state.cancelled() == asio::cancellation_type::none;
-}
+// /proc/self/exe remains the running program after an upgrade has replaced the file.
+DriveWorker::DriveWorker(const ports::asio::any_io_executor& executor, ports::Timers& timers)
+    : Worker(executor, timers,
+             {{"/proc/self/exe", kDriveWorkerCommand},
+              {core::Errc::unknown, "the drive worker process exited"}}) {}
 
 core::Error not_responding(const std::string& path) {
   return core::fail(core::Errc::unknown, path + " is not responding",
@@ -175,20 +183,22 @@ core::Error not_responding(const std::string& path) {
       .value();
 }
 
-core::Result<DriveResponse> call_drive_worker(DriveRequest request, core::Time timeout) {
-  std::error_code ignored;
-  request.root = std::filesystem::absolute(request.root, ignored);
-  asio::io_context loop{1};
+ports::Task<core::Result<std::string>> send_to_new_worker(ports::asio::any_io_executor executor,
+                                                          ports::Timers& timers,
+                                                          std::string request) {
+  DriveWorker worker(executor, timers);
+  co_return co_await worker.send(std::move(request), std::nullopt);
+}
+
+core::Result<std::string> send_and_wait(std::string request, const WorkerTimeout& timeout) {
+  ports::asio::io_context loop{1};
   AsioTimers timers;
   DriveWorker worker(loop.get_executor(), timers);
-  core::Result<DriveResponse> result;
-  asio::co_spawn(loop, worker.call(std::move(request), timeout),
-                 [&](const std::exception_ptr&, core::Result<DriveResponse> response) {
-                   result = std::move(response);
-                   worker.abandon();
-                 });
+  core::Result<std::string> reply = tl::unexpected(timeout.error);
+  ports::spawn(loop.get_executor(),
+               send_and_abandon(worker, worker.send(std::move(request), timeout), reply));
   loop.run();
-  return result;
+  return reply;
 }
 
 }  // namespace adapters

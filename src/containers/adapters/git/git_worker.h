@@ -1,12 +1,9 @@
 #pragma once
 
-#include <sys/types.h>
-
-#include <boost/asio/any_io_executor.hpp>
 #include <string>
 #include <vector>
 
-#include "base/core/time.h"
+#include "base/adapters/process/worker.h"
 #include "containers/ports/backup_remote.h"
 
 namespace adapters {
@@ -16,13 +13,12 @@ namespace adapters {
 class GitWorker final : public ports::BackupRemote {
  public:
   struct Options {
-    std::string cache;               // read_branch().
+    std::string cache;               // read_branch(). Absolute.
     std::vector<std::string> start;  // The program that runs run_git_worker().
     core::Time patience = std::chrono::minutes(5);
   };
 
-  GitWorker(ports::asio::any_io_executor executor, Options options);
-  ~GitWorker() override;
+  GitWorker(const ports::asio::any_io_executor& executor, ports::Timers& timers, Options options);
 
   ports::Task<core::Result<std::optional<ports::GitCommit>>> newest(ports::GitBranch branch,
                                                                     std::string path) override;
@@ -30,18 +26,13 @@ class GitWorker final : public ports::BackupRemote {
                                              ports::NewGitCommit commit) override;
 
  private:
-  /// Gives a new process the request and returns all that it answers.
   ports::Task<core::Result<std::string>> ask(std::string request);
-  core::Result<int> start();
-  bool has_ended();
 
-  ports::asio::any_io_executor executor_;
   const Options options_;
-  pid_t process_ = -1;  // -1: none.
+  Worker worker_;
 };
 
-/// The process: reads one request from `input` to its end, does it and writes the answer to
-/// `output`. Returns the exit status.
-int run_git_worker(int input, int output);
+/// The main function of the process.
+[[noreturn]] void run_git_worker();
 
 }  // namespace adapters

@@ -10,40 +10,35 @@
 
 namespace adapters {
 
-/// One call of ports::BackupRepository or ports::CephfsVolumes, for a drive worker that exits
-/// afterwards. The worker also gets a CopyTask with the paths.
-struct BackupTask {
-  enum class Step : std::uint8_t {
-    open,
-    create,
-    save,
-    list,
-    stage,
-    expire,
-    prune,
-    flush,
-    create_snapshot,
-    observe_snapshot,
-    remove_snapshots,
-    apply_quota,
-  };
-  Step step = Step::open;
+// The calls of ports::BackupRepository and ports::CephfsVolumes, for a drive worker that exits
+// afterwards. They block, and change the process's mounts, environment and working directory.
+
+struct ResticRepository {
   ports::RepositoryAccess access = {};
   std::string cache_directory = {};
-  container::VolumeSnapshot snapshot = {};
-  container::Retention keep = {};
-  ports::SnapshotSource source = {};
-  std::optional<std::uint64_t> quota_bytes = std::nullopt;
 };
 
-struct BackupResult {
-  std::string id = {};  // Of the repository, or of the saved snapshot.
-  std::uint64_t bytes = 0;
-  std::vector<container::VolumeSnapshot> snapshots = {};
-};
+core::Result<std::string> open_restic_repository(const ResticRepository& repository,
+                                                 bool may_create);
+core::Result<container::SavedSnapshot> save_snapshot(const ResticRepository& repository,
+                                                     const CopyTask& paths,
+                                                     const ports::SnapshotSource& source,
+                                                     const container::VolumeSnapshot& about);
+core::Result<std::vector<container::VolumeSnapshot>> list_snapshots(
+    const ResticRepository& repository);
+core::Result<void> stage_snapshot(const ResticRepository& repository, const CopyTask& paths,
+                                  const std::string& snapshot);
+core::Result<void> expire_snapshots(const ResticRepository& repository,
+                                    const container::VolumeSnapshot& filter,
+                                    const container::Retention& keep);
+core::Result<void> prune_repository(const ResticRepository& repository);
 
-// Both block. The first one changes the process's mounts, environment and working directory.
-core::Result<BackupResult> run_repository_task(const BackupTask& task, const CopyTask& paths);
-core::Result<BackupResult> run_cephfs_task(const BackupTask& task, const CopyTask& paths);
+core::Result<void> flush_cephfs_path(const CopyTask& paths, const std::string& path_in_drive);
+core::Result<void> create_cephfs_snapshot(const CopyTask& paths, const std::string& name);
+core::Result<void> observe_cephfs_snapshot(const CopyTask& paths, const std::string& name);
+core::Result<void> remove_cephfs_snapshots(const CopyTask& paths,
+                                           const container::DriveSnapshot& ended);
+core::Result<std::uint64_t> apply_cephfs_quota(const CopyTask& paths,
+                                               std::optional<std::uint64_t> bytes);
 
 }  // namespace adapters

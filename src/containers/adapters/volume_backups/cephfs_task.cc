@@ -34,8 +34,12 @@ core::Result<std::uint64_t> read_number_attribute(const std::string& path, const
   return core::parse_number<std::uint64_t>(text.data()).value_or(0);
 }
 
-core::Result<BackupResult> apply_directory_quota(const std::string& path,
-                                                 std::optional<std::uint64_t> bytes) {
+}  // namespace
+
+core::Result<std::uint64_t> apply_cephfs_quota(const CopyTask& paths,
+                                               std::optional<std::uint64_t> bytes) {
+  TRY_VOID(check_copy_path(paths));
+  const std::string& path = paths.path;
   struct stat status {};
   if (::lstat(path.c_str(), &status) != 0) return disk_failure("cannot inspect", path);
   if (!S_ISDIR(status.st_mode)) {
@@ -49,13 +53,13 @@ core::Result<BackupResult> apply_directory_quota(const std::string& path,
                             "give the drive's Ceph user the capability mds 'allow rwps'");
     }
   }
-  BackupResult result;
-  TRY(result.bytes, read_number_attribute(path, kUsageAttribute));
-  return result;
+  return read_number_attribute(path, kUsageAttribute);
 }
 
-core::Result<void> remove_leftover_snapshots(const std::string& directory,
-                                             const container::DriveSnapshot& ended) {
+core::Result<void> remove_cephfs_snapshots(const CopyTask& paths,
+                                           const container::DriveSnapshot& ended) {
+  TRY_VOID(check_copy_path(paths));
+  const std::string directory = paths.path + "/.snap";
   TRY(const bool is_there, exists(directory));
   if (!is_there) return {};
   TRY(const std::vector<std::string> names, list_directory(directory));
@@ -68,31 +72,26 @@ core::Result<void> remove_leftover_snapshots(const std::string& directory,
   return {};
 }
 
-}  // namespace
-
-core::Result<BackupResult> run_cephfs_task(const BackupTask& task, const CopyTask& paths) {
+core::Result<void> flush_cephfs_path(const CopyTask& paths, const std::string& path_in_drive) {
   TRY_VOID(check_copy_path(paths));
-  const std::string snapshots = paths.path + "/.snap";
-  const std::string snapshot = snapshots + "/" + task.source.snapshot.name;
-  switch (task.step) {
-    case BackupTask::Step::flush:
-      TRY_VOID(flush_path_promptly(paths.drive, task.source.storage.path));
-      break;
-    case BackupTask::Step::create_snapshot:
-      if (::mkdir(snapshot.c_str(), S_IRWXU) == 0 || errno == EEXIST) break;
-      return cephfs_failure("cannot create the snapshot", snapshot,
-                            "give the drive's Ceph user the capability mds 'allow rwps', and run "
-                            "`ceph fs set NAME allow_new_snaps true`");
-    case BackupTask::Step::observe_snapshot:
-      // The metadata server's response brings the client's list of snapshots up to date.
-      if (::access(snapshot.c_str(), F_OK) == 0) break;
-      return disk_failure("cannot find the snapshot", snapshot);
-    case BackupTask::Step::remove_snapshots:
-      TRY_VOID(remove_leftover_snapshots(snapshots, task.source.snapshot));
-      break;
-    default: return apply_directory_quota(paths.path, task.quota_bytes);
-  }
-  return BackupResult();
+  return flush_path_promptly(paths.drive, path_in_drive);
+}
+
+core::Result<void> create_cephfs_snapshot(const CopyTask& paths, const std::string& name) {
+  TRY_VOID(check_copy_path(paths));
+  const std::string snapshot = paths.path + "/.snap/" + name;
+  if (::mkdir(snapshot.c_str(), S_IRWXU) == 0 || errno == EEXIST) return {};
+  return cephfs_failure("cannot create the snapshot", snapshot,
+                        "give the drive's Ceph user the capability mds 'allow rwps', and run "
+                        "`ceph fs set NAME allow_new_snaps true`");
+}
+
+core::Result<void> observe_cephfs_snapshot(const CopyTask& paths, const std::string& name) {
+  TRY_VOID(check_copy_path(paths));
+  const std::string snapshot = paths.path + "/.snap/" + name;
+  // The metadata server's response brings the client's list of snapshots up to date.
+  if (::access(snapshot.c_str(), F_OK) == 0) return {};
+  return disk_failure("cannot find the snapshot", snapshot);
 }
 
 }  // namespace adapters

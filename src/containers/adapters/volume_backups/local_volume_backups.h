@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "containers/adapters/volume_backups/backup_task.h"
+#include "containers/adapters/drives/drive_worker.h"
 #include "containers/adapters/volume_copies/local_volume_copies.h"
 #include "containers/ports/cephfs_volumes.h"
 
@@ -42,11 +42,14 @@ class LocalVolumeBackups final : public ports::BackupRepository, public ports::C
                                                        std::optional<std::uint64_t> bytes) override;
 
  private:
-  ports::Task<core::Result<BackupResult>> run(BackupTask task, CopyTask paths);
-  /// Runs the task on the files of its source.
-  ports::Task<core::Result<BackupResult>> run_on_source(BackupTask task);
-  ports::Task<core::Result<void>> run_on_snapshot(BackupTask::Step step,
-                                                  container::DriveSnapshot snapshot);
+  template <auto kFunction, class... Arguments>
+  auto run(const Arguments&... arguments) {
+    return call_new_worker(executor_, timers_, DriveOperations::request<kFunction>(arguments...));
+  }
+  /// Calls the function with the paths of the storage and the argument.
+  template <auto kFunction, class Argument>
+  ports::Task<std::invoke_result_t<decltype(kFunction), CopyTask, Argument>> run_on_storage(
+      container::Storage storage, Argument argument);
 
   ports::asio::any_io_executor executor_;
   ports::Timers& timers_;

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <utility>
 
@@ -38,22 +39,17 @@ std::string restic_text(const ResticJson& object, const char* name) {
   return field != object.end() && field->is_string() ? field->get<std::string>() : "";
 }
 
-core::Result<std::string> read_repository_id(const Restic& restic, const BackupTask& task) {
-  const ports::RepositoryAccess& access = task.access;
-  // restic refuses to initialize a repository that exists. It cannot be asked first, because some
-  // versions retry a missing bucket for minutes.
-  if (task.step == BackupTask::Step::create) {
-    TRY(const ResticOutput created, restic.run({"init"}, kRepositoryOpenTimeout));
-    if (created.status != 0 && created.errors.find("already") == std::string::npos) {
-      return restic.failure("init", created);
-    }
-  }
-  const bool is_awaited = task.step == BackupTask::Step::open ||
-                          task.step == BackupTask::Step::create ||
-                          task.step == BackupTask::Step::list;
-  TRY(const ResticOutput result,
-      restic.run({"cat", "config", "--no-lock"},
-                 is_awaited ? kRepositoryOpenTimeout : kRepositoryRecheckTimeout));
+Restic restic_for(const ResticRepository& repository) {
+  ::umask(S_IWGRP | S_IWOTH);
+  // restic can need much memory, and must not inherit the daemon's protection.
+  std::ofstream("/proc/self/oom_score_adj") << 0;
+  return {repository.access, repository.cache_directory};
+}
+
+core::Result<std::string> read_repository_id(const Restic& restic,
+                                             const ports::RepositoryAccess& access,
+                                             core::Time timeout) {
+  TRY(const ResticOutput result, restic.run({"cat", "config", "--no-lock"}, timeout));
   std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
   if (result.status != 0 || id.empty()) {
     return core::fail(core::Errc::conflict, restic.failure("cat config", result).value().context,
@@ -69,6 +65,14 @@ core::Result<std::string> read_repository_id(const Restic& restic, const BackupT
                     "mount the right one, or switch with `clouduler volume backup-setup`");
 }
 
+/// Fails unless the repository has the expected ID.
+core::Result<Restic> checked_restic(const ResticRepository& repository,
+                                    core::Time timeout = kRepositoryRecheckTimeout) {
+  Restic restic = restic_for(repository);
+  TRY_VOID(read_repository_id(restic, repository.access, timeout));
+  return restic;
+}
+
 /// Runs a command that needs a lock. If another lock is in its way, removes those that are stale
 /// and runs the command again.
 core::Result<ResticOutput> run_unlocking(const Restic& restic,
@@ -80,8 +84,9 @@ core::Result<ResticOutput> run_unlocking(const Restic& restic,
   return restic.run(arguments);
 }
 
-core::Result<void> change_repository(const Restic& restic,
+core::Result<void> change_repository(const ResticRepository& repository,
                                      const std::vector<std::string>& arguments) {
+  TRY(const Restic restic, checked_restic(repository));
   TRY(const ResticOutput result, run_unlocking(restic, arguments));
   if (result.status != 0) return restic.failure(arguments.front(), result);
   return {};
@@ -133,36 +138,6 @@ bool has_only_vanished_files(const ResticOutput& result) {
   return has_any;
 }
 
-core::Result<BackupResult> save_snapshot(const Restic& restic, const BackupTask& task,
-                                         const CopyTask& paths) {
-  TRY_VOID(check_copy_path(paths));
-  TRY(const std::string name, mount_snapshot_source(path_in_drive_snapshot(paths, task.source)));
-  const VolumeSnapshot& about = task.snapshot;
-  TRY(const ResticOutput result,
-      run_unlocking(
-          restic,
-          {"backup", name, "--json", "--host=" + about.volume,
-           fmt::format("--time={:%Y-%m-%d %H:%M:%S}", fmt::gmtime(about.at_ms / 1000)),
-           fmt::format("--tag=clouduler,cluster={},stack={},node={},at={},set={}", about.cluster,
-                       about.stack, about.node, about.at_ms, about.set_size)}));
-  BackupResult saved;
-  for (const std::string& line : lines_of_output(result.output)) {
-    const auto message = core::json_or_null<ResticJson>(line);
-    if (restic_text(message, "message_type") != "summary") continue;
-    saved.id = restic_text(message, "snapshot_id");
-    const auto bytes = message.find("total_bytes_processed");
-    if (bytes != message.end() && bytes->is_number_unsigned()) {
-      saved.bytes = bytes->get<std::uint64_t>();
-    }
-  }
-  const bool is_whole =
-      result.status == 0 || (result.status == kIncompleteSnapshot && task.source.is_changing &&
-                             has_only_vanished_files(result));
-  if (is_whole && !saved.id.empty()) return saved;
-  if (!saved.id.empty()) (void)run_unlocking(restic, {"forget", saved.id});
-  return restic.failure("backup", result);
-}
-
 /// None: another program made the snapshot.
 std::optional<VolumeSnapshot> read_volume_snapshot(const ResticJson& object) {
   const auto list = object.find("tags");
@@ -185,28 +160,6 @@ std::optional<VolumeSnapshot> read_volume_snapshot(const ResticJson& object) {
                         *set_size};
 }
 
-core::Result<BackupResult> list_snapshots(const Restic& restic) {
-  TRY(const std::string output,
-      restic.output_of({"snapshots", "--json", "--no-lock", "--tag=clouduler"},
-                       kRepositoryListTimeout));
-  const auto list = core::read_json<ResticJson>(output);
-  if (!list || !(list->is_array() || list->is_null())) {
-    return core::fail(core::Errc::conflict, "restic returned a malformed list of snapshots");
-  }
-  BackupResult result;
-  for (const ResticJson& object : *list) {
-    if (auto snapshot = read_volume_snapshot(object)) result.snapshots.push_back(*snapshot);
-  }
-  if (result.snapshots.size() > kMaxListedSnapshots) {
-    return core::fail(core::Errc::conflict,
-                      fmt::format("the repository has {} snapshots of volumes, and the limit is {}",
-                                  result.snapshots.size(), kMaxListedSnapshots),
-                      "remove some with `restic forget`");
-  }
-  std::ranges::stable_sort(result.snapshots, {}, &VolumeSnapshot::at_ms);
-  return result;
-}
-
 core::Result<void> check_restored_shape(const std::string& snapshot, ports::StagedShape shape) {
   namespace fs = std::filesystem;
   std::error_code ignored;
@@ -222,21 +175,97 @@ core::Result<void> check_restored_shape(const std::string& snapshot, ports::Stag
                                 shape == ports::StagedShape::file ? "one file" : "a directory"));
 }
 
-core::Result<void> stage_snapshot(const Restic& restic, const BackupTask& task,
-                                  const CopyTask& paths) {
+}  // namespace
+
+core::Result<std::string> open_restic_repository(const ResticRepository& repository,
+                                                 bool may_create) {
+  const Restic restic = restic_for(repository);
+  // restic refuses to initialize a repository that exists. It cannot be asked first, because some
+  // versions retry a missing bucket for minutes.
+  if (may_create) {
+    TRY(const ResticOutput created, restic.run({"init"}, kRepositoryOpenTimeout));
+    if (created.status != 0 && created.errors.find("already") == std::string::npos) {
+      return restic.failure("init", created);
+    }
+  }
+  return read_repository_id(restic, repository.access, kRepositoryOpenTimeout);
+}
+
+core::Result<container::SavedSnapshot> save_snapshot(const ResticRepository& repository,
+                                                     const CopyTask& paths,
+                                                     const ports::SnapshotSource& source,
+                                                     const VolumeSnapshot& about) {
+  TRY(const Restic restic, checked_restic(repository));
+  TRY_VOID(check_copy_path(paths));
+  TRY(const std::string name, mount_snapshot_source(path_in_drive_snapshot(paths, source)));
+  TRY(const ResticOutput result,
+      run_unlocking(
+          restic,
+          {"backup", name, "--json", "--host=" + about.volume,
+           fmt::format("--time={:%Y-%m-%d %H:%M:%S}", fmt::gmtime(about.at_ms / 1000)),
+           fmt::format("--tag=clouduler,cluster={},stack={},node={},at={},set={}", about.cluster,
+                       about.stack, about.node, about.at_ms, about.set_size)}));
+  container::SavedSnapshot saved{.at_ms = about.at_ms};
+  for (const std::string& line : lines_of_output(result.output)) {
+    const auto message = core::json_or_null<ResticJson>(line);
+    if (restic_text(message, "message_type") != "summary") continue;
+    saved.id = restic_text(message, "snapshot_id");
+    const auto bytes = message.find("total_bytes_processed");
+    if (bytes != message.end() && bytes->is_number_unsigned()) {
+      saved.bytes = bytes->get<std::uint64_t>();
+    }
+  }
+  const bool is_whole =
+      result.status == 0 || (result.status == kIncompleteSnapshot && source.is_changing &&
+                             has_only_vanished_files(result));
+  if (is_whole && !saved.id.empty()) {
+    // Some versions of restic report only the short form of the ID.
+    saved.id = saved.id.substr(0, container::kShortSnapshotId);
+    return saved;
+  }
+  if (!saved.id.empty()) (void)run_unlocking(restic, {"forget", saved.id});
+  return restic.failure("backup", result);
+}
+
+core::Result<std::vector<VolumeSnapshot>> list_snapshots(const ResticRepository& repository) {
+  TRY(const Restic restic, checked_restic(repository, kRepositoryOpenTimeout));
+  TRY(const std::string output,
+      restic.output_of({"snapshots", "--json", "--no-lock", "--tag=clouduler"},
+                       kRepositoryListTimeout));
+  const auto list = core::read_json<ResticJson>(output);
+  if (!list || !(list->is_array() || list->is_null())) {
+    return core::fail(core::Errc::conflict, "restic returned a malformed list of snapshots");
+  }
+  std::vector<VolumeSnapshot> snapshots;
+  for (const ResticJson& object : *list) {
+    if (auto snapshot = read_volume_snapshot(object)) snapshots.push_back(*snapshot);
+  }
+  if (snapshots.size() > kMaxListedSnapshots) {
+    return core::fail(core::Errc::conflict,
+                      fmt::format("the repository has {} snapshots of volumes, and the limit is {}",
+                                  snapshots.size(), kMaxListedSnapshots),
+                      "remove some with `restic forget`");
+  }
+  std::ranges::stable_sort(snapshots, {}, &VolumeSnapshot::at_ms);
+  return snapshots;
+}
+
+core::Result<void> stage_snapshot(const ResticRepository& repository, const CopyTask& paths,
+                                  const std::string& snapshot) {
+  TRY(const Restic restic, checked_restic(repository));
   TRY_VOID(check_copy_path(paths));
   TRY_VOID(enter_empty_staging(paths));
   // Without a lock, neither read-only credentials nor a dead cluster's lock prevent a restore.
-  TRY_VOID(restic.output_of({"restore", task.snapshot.id, "--target=.", "--verify", "--no-lock"}));
-  TRY_VOID(check_restored_shape(task.snapshot.id, paths.shape));
+  TRY_VOID(restic.output_of({"restore", snapshot, "--target=.", "--verify", "--no-lock"}));
+  TRY_VOID(check_restored_shape(snapshot, paths.shape));
   return sync_staging(paths.other);
 }
 
-core::Result<void> expire_snapshots(const Restic& restic, const BackupTask& task) {
-  const VolumeSnapshot& filter = task.snapshot;
-  const container::Retention& keep = task.keep;
+core::Result<void> expire_snapshots(const ResticRepository& repository,
+                                    const VolumeSnapshot& filter,
+                                    const container::Retention& keep) {
   return change_repository(
-      restic,
+      repository,
       {"forget", "--quiet", "--group-by=host", "--host=" + filter.volume,
        fmt::format("--tag=clouduler,cluster={}{}", filter.cluster,
                    filter.node.empty() ? "" : ",node=" + filter.node),
@@ -246,22 +275,8 @@ core::Result<void> expire_snapshots(const Restic& restic, const BackupTask& task
        fmt::format("--keep-yearly={}", keep.yearly)});
 }
 
-}  // namespace
-
-core::Result<BackupResult> run_repository_task(const BackupTask& task, const CopyTask& paths) {
-  ::umask(S_IWGRP | S_IWOTH);
-  const Restic restic(task.access, task.cache_directory);
-  BackupResult result;
-  TRY(result.id, read_repository_id(restic, task));
-  switch (task.step) {
-    case BackupTask::Step::save: return save_snapshot(restic, task, paths);
-    case BackupTask::Step::list: return list_snapshots(restic);
-    case BackupTask::Step::stage: TRY_VOID(stage_snapshot(restic, task, paths)); break;
-    case BackupTask::Step::expire: TRY_VOID(expire_snapshots(restic, task)); break;
-    case BackupTask::Step::prune: TRY_VOID(change_repository(restic, {"prune", "--quiet"})); break;
-    default: break;
-  }
-  return result;
+core::Result<void> prune_repository(const ResticRepository& repository) {
+  return change_repository(repository, {"prune", "--quiet"});
 }
 
 }  // namespace adapters

@@ -92,36 +92,6 @@ core::Result<void> inherit_root(const std::string& path) {
   return disk_failure("cannot copy the owner and mode of", path);
 }
 
-core::Result<std::vector<std::string>> stage_archive(const CopyTask& task) {
-  TRY_VOID(enter_empty_staging(task));
-  auto extracted = extract_tree(STDOUT_FILENO, "data", task.use);
-  if (!extracted && extracted.error().code == core::Errc::full) {
-    for (const char* name : {"./data", "./file"}) (void)erase_tree(name);  // Others need the space.
-  }
-  if (!extracted) return tl::unexpected(extracted.error());
-  TRY(const std::vector<std::string> names, list_directory("data"));
-  const bool looks_like_file =
-      !extracted->has_root && names == std::vector<std::string>{ports::kSingleFileName};
-  if (task.shape == ports::StagedShape::file ||
-      (task.shape == ports::StagedShape::either && looks_like_file)) {
-    TRY_VOID(keep_single_file(names));
-  } else if (!extracted->has_root) {
-    TRY_VOID(inherit_root(task.path));
-  }
-  TRY_VOID(sync_staging(task.other));
-  return std::move(extracted->warnings);
-}
-
-core::Result<void> publish_staged(const CopyTask& task) {
-  TRY(const bool has_staging, exists(task.other));
-  if (!has_staging) return core::fail(core::Errc::not_found, task.other + " does not exist");
-  TRY(const std::string staged, staged_path(task.other));
-  TRY(const bool is_pending, exists(staged));
-  if (!is_pending) return sync_parent_of(task.path);
-  TRY_VOID(remove_if_empty(task.path));
-  return rename_durably(staged, task.path);
-}
-
 core::Result<bool> retire_drive_path(const CopyTask& task) {
   TRY(const bool is_retired, exists(task.other));
   if (is_retired) return sync_parent_of(task.other).map([] { return true; });
@@ -144,33 +114,6 @@ core::Result<bool> retire_docker_directory(const CopyTask& task) {
     return disk_failure("cannot create", task.path, error);
   }
   return sync_parent_of(task.other).map([] { return true; });
-}
-
-core::Result<void> run_copy_step(const CopyTask& task, CopyResult& result) {
-  TRY_VOID(check_copy_path(task));
-  switch (task.step) {
-    case CopyTask::Step::pack:
-      if (task.use == ports::ArchiveUse::move) TRY_VOID(check_renamable(task.path));
-      return archive_tree(task.path, STDOUT_FILENO, task.use);
-    case CopyTask::Step::stage:
-      return stage_archive(task).map([&](auto warnings) { result.warnings = std::move(warnings); });
-    case CopyTask::Step::find_staged: {
-      TRY(const std::string path, staged_path(task.other));
-      result.is_file = path.ends_with("/file");
-      return exists(path).map([&](bool has_data) { result.has_data = has_data; });
-    }
-    case CopyTask::Step::digest: {
-      TRY(const std::string path, task.other.empty() ? task.path : staged_path(task.other));
-      return digest_tree(path).map([&](const auto& digest) { result.digest = digest; });
-    }
-    case CopyTask::Step::publish: return publish_staged(task);
-    case CopyTask::Step::retire:
-      return (task.drive.empty() ? retire_docker_directory(task) : retire_drive_path(task))
-          .map([&](bool has_data) { result.has_data = has_data; });
-    case CopyTask::Step::erase: return erase_tree(task.other.empty() ? task.path : task.other);
-    case CopyTask::Step::erase_if_empty: return remove_if_empty(task.path);
-  }
-  return core::fail(core::Errc::invalid, "unsupported copy operation");
 }
 
 }  // namespace
@@ -220,15 +163,76 @@ core::Result<void> sync_staging(const std::string& staging) {
   return sync_parent_of(staging);
 }
 
-core::Result<CopyResult> run_copy_task(const CopyTask& task) {
+core::Result<void> pack_storage(const CopyTask& task) {
+  if (task.use == ports::ArchiveUse::move) TRY_VOID(check_renamable(task.path));
+  return archive_tree(task.path, STDOUT_FILENO, task.use);
+}
+
+core::Result<std::vector<std::string>> stage_archive(const CopyTask& task) {
+  TRY_VOID(enter_empty_staging(task));
+  auto extracted = extract_tree(STDOUT_FILENO, "data", task.use);
+  if (!extracted && extracted.error().code == core::Errc::full) {
+    for (const char* name : {"./data", "./file"}) (void)erase_tree(name);  // Others need the space.
+  }
+  if (!extracted) return tl::unexpected(extracted.error());
+  TRY(const std::vector<std::string> names, list_directory("data"));
+  const bool looks_like_file =
+      !extracted->has_root && names == std::vector<std::string>{ports::kSingleFileName};
+  if (task.shape == ports::StagedShape::file ||
+      (task.shape == ports::StagedShape::either && looks_like_file)) {
+    TRY_VOID(keep_single_file(names));
+  } else if (!extracted->has_root) {
+    TRY_VOID(inherit_root(task.path));
+  }
+  TRY_VOID(sync_staging(task.other));
+  return std::move(extracted->warnings);
+}
+
+core::Result<std::optional<ports::StagedShape>> find_staged(const CopyTask& task) {
+  TRY(const std::string path, staged_path(task.other));
+  TRY(const bool has_data, exists(path));
+  if (!has_data) return std::nullopt;
+  return path.ends_with("/file") ? ports::StagedShape::file : ports::StagedShape::directory;
+}
+
+core::Result<container::TreeDigest> digest_storage(const CopyTask& task) {
+  TRY(const std::string path, task.other.empty() ? task.path : staged_path(task.other));
+  return digest_tree(path);
+}
+
+core::Result<void> publish_staged(const CopyTask& task) {
+  TRY(const bool has_staging, exists(task.other));
+  if (!has_staging) return core::fail(core::Errc::not_found, task.other + " does not exist");
+  TRY(const std::string staged, staged_path(task.other));
+  TRY(const bool is_pending, exists(staged));
+  if (!is_pending) return sync_parent_of(task.path);
+  TRY_VOID(remove_if_empty(task.path));
+  return rename_durably(staged, task.path);
+}
+
+core::Result<bool> retire_storage(const CopyTask& task) {
+  return task.drive.empty() ? retire_docker_directory(task) : retire_drive_path(task);
+}
+
+core::Result<void> erase_storage(const CopyTask& task) {
+  return erase_tree(task.other.empty() ? task.path : task.other);
+}
+
+core::Result<void> erase_if_empty(const CopyTask& task) {
+  return remove_if_empty(task.path);
+}
+
+core::Result<void> begin_copy_task(const CopyTask& task) {
   ::umask(S_IWGRP | S_IWOTH);
-  CopyResult result;
-  const core::Result<void> done = run_copy_step(task, result);
+  return check_copy_path(task);
+}
+
+void end_copy_task(core::Error* error) {
   ::shutdown(STDOUT_FILENO, SHUT_RDWR);
-  if (done) return result;
-  if (done.error().code != core::Errc::full) return tl::unexpected(done.error());
-  return core::fail(core::Errc::full, done.error().problem(),
-                    "free some disk space at the destination, and retry");
+  if (error == nullptr || error->code != core::Errc::full) return;
+  *error = core::fail(core::Errc::full, error->problem(),
+                      "free some disk space at the destination, and retry")
+               .value();
 }
 
 }  // namespace adapters

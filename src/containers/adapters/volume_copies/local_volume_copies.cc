@@ -38,12 +38,6 @@ CopyTask at_content(CopyTask task) {
   return task;
 }
 
-DriveRequest copy_request(CopyTask task) {
-  DriveRequest request{.operation = DriveOperation::copy_volume, .root = task.path};
-  request.copy = std::move(task);
-  return request;
-}
-
 /// A worker that packs or extracts an archive, and the socket that carries the archive.
 class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWriter {
  public:
@@ -56,7 +50,8 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
     call_->worker.abandon();
   }
 
-  Result<void> start(CopyTask task) {
+  template <auto kOperation>
+  Result<void> start(const CopyTask& task) {
     std::array<int, 2> ends{};
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
       return disk_failure("cannot create a socket for", task.path);
@@ -66,7 +61,8 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
     for (const int end : ends) ::setsockopt(end, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size);
     socket_.assign(ports::asio::local::stream_protocol(), ends[0]);
     call_->worker.set_output(File(ends[1]));
-    ports::spawn(socket_.get_executor(), run_call(call_, copy_request(std::move(task))));
+    ports::spawn(socket_.get_executor(),
+                 run_call(call_, DriveOperations::request<run_copy_task<kOperation>>(task).bytes));
     return {};
   }
 
@@ -76,7 +72,7 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
     std::string chunk(ports::kArchiveChunkBytes, '\0');
     const auto [error, count] =
         co_await ports::asio::async_read(socket_, ports::asio::buffer(chunk), &whole_chunk, kAwait);
-    if (error) CO_TRY_VOID(co_await result());
+    if (error) CO_TRY_VOID(co_await ports::decode_reply<void>(result()));
     has_ended_ = error.failed();
     chunk.resize(count);
     co_return chunk;
@@ -92,8 +88,7 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
 
   Task<Result<std::vector<std::string>>> finish() override {
     ::shutdown(socket_.native_handle(), SHUT_WR);
-    CO_TRY(CopyResult done, co_await result());
-    co_return std::move(done.warnings);
+    co_return co_await ports::decode_reply<std::vector<std::string>>(result());
   }
 
  private:
@@ -103,7 +98,7 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
 
     DriveWorker worker;
     ports::Signal ended;
-    std::optional<Result<DriveResponse>> outcome;
+    std::optional<Result<std::string>> outcome;
     bool is_abandoned = false;
   };
 
@@ -112,17 +107,17 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
     return error ? 0 : ports::kArchiveChunkBytes;
   }
 
-  static Task<void> run_call(std::shared_ptr<Call> call, DriveRequest request) {
+  static Task<void> run_call(std::shared_ptr<Call> call, std::string request) {
     if (call->is_abandoned) co_return;
-    call->outcome = co_await call->worker.call(std::move(request), std::nullopt);
+    call->outcome = co_await call->worker.send(std::move(request), std::nullopt);
     call->worker.set_output(File());
     call->ended.notify_all();
   }
 
-  Task<Result<CopyResult>> result() {
+  Task<Result<std::string>> result() {
     const std::shared_ptr<Call> call = call_;
     while (!call->outcome) co_await call->ended.wait();
-    co_return call->outcome->map([](const DriveResponse& response) { return response.copy; });
+    co_return *call->outcome;
   }
 
   ports::asio::local::stream_protocol::socket socket_;
@@ -134,23 +129,23 @@ class ArchiveStream final : public ports::ArchiveReader, public ports::ArchiveWr
 
 Result<std::shared_ptr<ports::ArchiveReader>> pack_local_path(
     const ports::asio::any_io_executor& executor, ports::Timers& timers, std::string path) {
-  CopyTask task{.step = CopyTask::Step::pack, .path = std::move(path)};
+  CopyTask task{.path = std::move(path)};
   task.use = ports::ArchiveUse::user;
   const auto stream = std::make_shared<ArchiveStream>(executor, timers);
-  TRY_VOID(stream->start(std::move(task)));
+  TRY_VOID(stream->start<pack_storage>(task));
   return std::shared_ptr<ports::ArchiveReader>(stream);
 }
 
-Task<Result<CopyTask>> LocalVolumeCopies::locate(CopyTask::Step step, Storage storage,
-                                                 std::string staging) {
-  CopyTask task{.step = step};
+Task<Result<CopyTask>> LocalVolumeCopies::locate(Storage storage, std::string staging,
+                                                 bool allows_root) {
+  CopyTask task;
   if (!storage.drive.empty()) {
     const std::map<std::string, ports::HostDrive> drives = drives_();
     if (!drives.contains(storage.drive)) {
       co_return core::fail(Errc::unavailable,
                            fmt::format("drive {} is currently unavailable", storage.drive));
     }
-    if (storage.path.empty() && step != CopyTask::Step::pack) {
+    if (storage.path.empty() && !allows_root) {
       co_return core::fail(Errc::invalid, fmt::format("the root of drive {} cannot be replaced or "
                                                       "deleted",
                                                       storage.drive));
@@ -175,15 +170,15 @@ Task<Result<CopyTask>> LocalVolumeCopies::locate(CopyTask::Step step, Storage st
   co_return task;
 }
 
-Task<Result<CopyResult>> LocalVolumeCopies::run(CopyTask task) {
-  DriveWorker worker(executor_, timers_);
-  DriveRequest request = copy_request(std::move(task));
-  CO_TRY(DriveResponse response, co_await worker.call(std::move(request), std::nullopt));
-  co_return std::move(response.copy);
+template <auto kOperation>
+Task<std::invoke_result_t<decltype(kOperation), CopyTask>> LocalVolumeCopies::run(
+    const CopyTask& task) {
+  return call_new_worker(executor_, timers_,
+                         DriveOperations::request<run_copy_task<kOperation>>(task));
 }
 
 Task<Result<CopyTask>> LocalVolumeCopies::locate_files(Storage storage) {
-  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::pack, storage, std::string()));
+  CO_TRY(CopyTask task, co_await locate(storage, std::string(), true));
   if (task.path.empty()) {
     co_return core::fail(Errc::not_found, "the Docker volume " + storage.path + " does not exist");
   }
@@ -191,7 +186,7 @@ Task<Result<CopyTask>> LocalVolumeCopies::locate_files(Storage storage) {
 }
 
 Task<Result<CopyTask>> LocalVolumeCopies::locate_staging(Storage storage, std::string staging) {
-  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::stage, storage, staging));
+  CO_TRY(CopyTask task, co_await locate(storage, staging));
   if (storage.drive.empty()) {
     const Labels labels{{kStagedForLabel, storage.path}};
     CO_TRY(const auto volume, co_await store_.create(kStagingPrefix + staging, labels));
@@ -205,7 +200,7 @@ Task<Result<std::shared_ptr<ports::ArchiveReader>>> LocalVolumeCopies::pack(Stor
   CO_TRY(CopyTask task, co_await locate_files(std::move(storage)));
   task.use = use;
   const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
-  CO_TRY_VOID(stream->start(std::move(task)));
+  CO_TRY_VOID(stream->start<pack_storage>(task));
   co_return std::shared_ptr<ports::ArchiveReader>(stream);
 }
 
@@ -215,34 +210,32 @@ Task<Result<std::shared_ptr<ports::ArchiveWriter>>> LocalVolumeCopies::stage(
   task.use = use;
   task.shape = shape;
   const auto stream = std::make_shared<ArchiveStream>(executor_, timers_);
-  CO_TRY_VOID(stream->start(std::move(task)));
+  CO_TRY_VOID(stream->start<stage_archive>(task));
   co_return std::shared_ptr<ports::ArchiveWriter>(stream);
 }
 
 Task<Result<container::TreeDigest>> LocalVolumeCopies::digest(Storage storage,
                                                               std::string staging) {
-  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::digest, storage, staging));
+  CO_TRY(CopyTask task, co_await locate(storage, staging));
   if (storage.drive.empty() && !staging.empty()) {
     CO_TRY(const auto volume, co_await store_.find(kStagingPrefix + staging));
     if (!volume) co_return core::fail(Errc::not_found, "the staged data does not exist");
     task.other = volume->path;
   }
-  CO_TRY(const CopyResult result, co_await run(at_content(std::move(task))));
-  co_return result.digest;
+  task = at_content(std::move(task));
+  co_return co_await run<digest_storage>(task);
 }
 
 Task<Result<void>> LocalVolumeCopies::publish(Storage storage, std::string staging, Labels labels) {
-  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::publish, storage, staging));
+  CO_TRY(CopyTask task, co_await locate(storage, staging));
   if (storage.drive.empty()) {
     CO_TRY(const auto staged, co_await store_.find(kStagingPrefix + staging));
     if (!staged) co_return core::fail(Errc::not_found, "the staged data does not exist");
-    CopyTask look{.step = CopyTask::Step::find_staged, .other = staged->path};
-    CO_TRY(const CopyResult found, co_await run(std::move(look)));
-    const bool is_file = found.has_data ? found.is_file : task.is_file;
+    const CopyTask look{.other = staged->path};
+    CO_TRY(const auto shape, co_await run<find_staged>(look));
+    const bool is_file = shape ? *shape == ports::StagedShape::file : task.is_file;
     if (!task.path.empty() && task.is_file != is_file) {  // Labels cannot be changed.
-      CopyTask vacate = task;
-      vacate.step = CopyTask::Step::erase_if_empty;
-      CO_TRY_VOID(co_await run(std::move(vacate)));
+      CO_TRY_VOID(co_await run<erase_if_empty>(task));
       CO_TRY_VOID(co_await store_.remove(storage.path));
     }
     labels = with_file_label(std::move(labels), is_file);
@@ -251,17 +244,16 @@ Task<Result<void>> LocalVolumeCopies::publish(Storage storage, std::string stagi
     task.other = staged->path;
     task.is_file = is_file;
   }
-  CO_TRY_VOID(co_await run(at_content(std::move(task))));
-  co_return Result<void>();
+  task = at_content(std::move(task));
+  co_return co_await run<publish_staged>(task);
 }
 
 Task<Result<bool>> LocalVolumeCopies::retire(Storage storage, std::string suffix,
                                              bool is_replaced) {
-  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::retire, storage, std::string()));
+  CO_TRY(CopyTask task, co_await locate(storage, std::string()));
   if (!storage.drive.empty()) {
     task.other = task.path + suffix;
-    CO_TRY(const CopyResult result, co_await run(std::move(task)));
-    co_return result.has_data;
+    co_return co_await run<retire_storage>(task);
   }
   if (task.path.empty()) {
     CO_TRY(const auto retired, co_await store_.find(storage.path + suffix));
@@ -270,7 +262,7 @@ Task<Result<bool>> LocalVolumeCopies::retire(Storage storage, std::string suffix
   const Labels labels = with_file_label({{kRetiredFromLabel, storage.path}}, task.is_file);
   CO_TRY(const auto retired, co_await store_.create(storage.path + suffix, labels));
   task.other = retired.path;
-  CO_TRY_VOID(co_await run(std::move(task)));
+  CO_TRY_VOID(co_await run<retire_storage>(task));
   if (is_replaced) co_return true;
   // A stopped foreign container can keep the empty volume.
   const auto removed = co_await store_.remove(storage.path);
@@ -287,14 +279,13 @@ Task<Result<void>> LocalVolumeCopies::erase(Storage storage, std::string staging
         volume && volume->is_plain &&
         (volume->labels.contains(kStagedForLabel) || volume->labels.contains(kRetiredFromLabel));
     if (is_ours) {
-      CopyTask task{.step = CopyTask::Step::erase, .path = volume->path};
-      CO_TRY_VOID(co_await run(std::move(task)));
+      const CopyTask task{.path = volume->path};
+      CO_TRY_VOID(co_await run<erase_storage>(task));
     }
     co_return co_await store_.remove(std::move(name));
   }
-  CO_TRY(CopyTask task, co_await locate(CopyTask::Step::erase, storage, staging));
-  CO_TRY_VOID(co_await run(std::move(task)));
-  co_return Result<void>();
+  CO_TRY(CopyTask task, co_await locate(storage, staging));
+  co_return co_await run<erase_storage>(task);
 }
 
 }  // namespace adapters

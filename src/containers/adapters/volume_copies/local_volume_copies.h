@@ -46,9 +46,10 @@ class LocalVolumeCopies final : public ports::VolumeCopies {
 
  private:
   /// Fills in the paths. For a Docker volume, `path` is its directory and `is_file` its label.
-  ports::Task<core::Result<CopyTask>> locate(CopyTask::Step step, container::Storage storage,
-                                             std::string staging);
-  ports::Task<core::Result<CopyResult>> run(CopyTask task);
+  ports::Task<core::Result<CopyTask>> locate(container::Storage storage, std::string staging,
+                                             bool allows_root = false);
+  template <auto kOperation>
+  ports::Task<std::invoke_result_t<decltype(kOperation), CopyTask>> run(const CopyTask& task);
 
   ports::asio::any_io_executor executor_;
   ports::Timers& timers_;

@@ -39,6 +39,7 @@ class ApiDoor {
   void open(ports::HttpHandler& api, drivers::ContainerNode& node);
 
   const drivers::TokenBook& tokens() const { return book_; }
+  const adapters::CertificateFiles* certificate() const { return certificate_.get(); }
 
   /// What other nodes tell of this one; empty: only its own machine reaches it.
   std::string url() const;

@@ -19,6 +19,7 @@
 #include "base/cli/version.h"
 #include "base/ports/concurrency.h"
 #include "containers/adapters/drives/run_record.h"
+#include "containers/adapters/identity/certificate.h"
 #include "containers/adapters/identity/join_token.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/daemon/config_file.h"
@@ -29,7 +30,8 @@
 #include "containers/cli/recovery.h"
 #include "containers/cli/shutdown/shutdown_unit.h"
 #include "containers/guard/process.h"
-#include "containers/service/cluster_warnings.h"
+#include "containers/model/health/cluster_problems.h"
+#include "containers/model/health/problem_kinds.h"
 #include "containers/service/membership_changes.h"
 
 namespace app {
@@ -158,8 +160,10 @@ void ContainerDaemon::make_node() {
       logic_.get_executor(), guard_folder(identity_) + "/" + guard::kSocketName,
       std::vector<std::string>());
   backups_ = std::make_unique<adapters::GitWorker>(
-      logic_.get_executor(), adapters::GitWorker::Options{.cache = config.data_dir + "/backup.git",
-                                                          .start = {"/proc/self/exe", kGitWorker}});
+      logic_.get_executor(), timers_,
+      adapters::GitWorker::Options{
+          .cache = std::filesystem::absolute(config.data_dir) / "backup.git",
+          .start = {"/proc/self/exe", kGitWorker}});
   network_ = std::make_unique<adapters::LinuxNetwork>(
       timers_,
       adapters::LinuxNetwork::Options{.docker_socket = config.docker_socket, .key_secret = [this] {
@@ -207,7 +211,23 @@ void ContainerDaemon::make_node() {
   node_->on_fatal = [](const core::Error& error) { die(error.context); };
   node_->log_line = log_line;
   node_->log_warning = [](const std::string& line) { spdlog::warn("{}", line); };
-  modules_.emplace(config, *engine_, *drives_, *volume_copies_, *node_);
+  modules_.emplace(config, *engine_, *drives_, *volume_copies_, *node_,
+                   [this] { return own_problems(); });
+}
+
+cluster::Problems ContainerDaemon::own_problems() const {
+  const std::string& name = options_.config.name;
+  cluster::Problems found;
+  if (const auto text = find_failover_difference(options_.config, *node_->view())) {
+    add_warning(found, container::problem::kConfigIgnored, name, *text);
+  }
+  if (const auto own = adapters::read_certificate(peers_->identity().certificate)) {
+    append(found, container::certificate_problems(name, "peer", own->ends_ms, timers_.wall_now()));
+  }
+  if (const adapters::CertificateFiles* api = door_->certificate()) {
+    append(found, container::certificate_problems(name, "API", api->ends_ms(), timers_.wall_now()));
+  }
+  return found;
 }
 
 // ---- who may join ----------------------------------------------------------------------------
@@ -395,11 +415,6 @@ ports::Task<core::Result<void>> ContainerDaemon::start() {
   }
   CO_TRY_VOID(co_await node_->start());
   ports::spawn(logic_.get_executor(), peers_->run_renewal(options_.config.data_dir));
-  const drivers::OwnWarning difference = [this](const container::State& view) {
-    return find_failover_difference(options_.config, view);
-  };
-  ports::spawn(logic_.get_executor(),
-               drivers::log_cluster_warnings(*node_, node_->log_warning, difference));
 
   drivers::ContainerApiOptions api;
   api.modules = modules_->set();

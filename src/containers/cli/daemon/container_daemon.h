@@ -64,6 +64,7 @@ class ContainerDaemon {
   core::Result<void> listen();
   core::Result<void> open_log();
   void make_node();
+  cluster::Problems own_problems() const;
   ports::Task<void> live();
   ports::Task<core::Result<void>> start();
   ports::Task<void> stop();

@@ -59,7 +59,8 @@ std::unique_ptr<ports::CephHost> local_ceph_host(const NodeConfig& config, NodeD
 
 DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker,
                              NodeDrives& drives, adapters::LocalVolumeCopies& copies,
-                             drivers::ContainerNode& node)
+                             drivers::ContainerNode& node,
+                             drivers::HealthModule::LocalProblems own_problems)
     : context_(node.module_context()),
       exec_(context_, std::make_unique<adapters::DockerExec>(docker.api(), context_.timers),
             [&config](const std::string& name) { return is_name_of_node(config, name); }),
@@ -83,7 +84,14 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
                     std::filesystem::absolute(config.data_dir) / "restic-cache"),
       backup_commands_(docker.api(), context_.timers),
       volume_backups_({volume_jobs_.context(), backup_ports_, backup_ports_, backup_commands_,
-                       node.node_ports().guard}) {
+                       node.node_ports().guard}),
+      health_(context_, node.node_ports().worker,
+              [this, own = std::move(own_problems)] {
+                cluster::Problems found = own();
+                for (drivers::Module* module : set().all()) append(found, module->find_problems());
+                return found;
+              }),
+      notifications_(context_, webhook_client_, health_.problems()) {
   node.images().set_source(
       [this](std::string image, bool always) { return images_.pull(std::move(image), always); });
   docker.cluster_login = [this](const std::string& registry) {

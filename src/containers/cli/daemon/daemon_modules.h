@@ -3,12 +3,15 @@
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/docker/exec/docker_exec.h"
 #include "containers/adapters/volume_backups/local_volume_backups.h"
+#include "containers/adapters/webhooks/curl_webhook_client.h"
 #include "containers/cli/daemon/node_drives.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
+#include "containers/service/modules/health/health_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/network/network_module.h"
+#include "containers/service/modules/notifications/notifications_module.h"
 #include "containers/service/modules/run/run_module.h"
 #include "containers/service/modules/stats/stats_module.h"
 #include "containers/service/modules/storage/storage_module.h"
@@ -23,11 +26,12 @@ namespace app {
 class DaemonModules {
  public:
   DaemonModules(const NodeConfig& config, adapters::DockerEngine& docker, NodeDrives& drives,
-                adapters::LocalVolumeCopies& copies, drivers::ContainerNode& node);
+                adapters::LocalVolumeCopies& copies, drivers::ContainerNode& node,
+                drivers::HealthModule::LocalProblems own_problems);
 
   drivers::ModuleSet set() {
-    return {&exec_, &logs_,        &stats_,   &images_,  &volumes_,       &drives_,
-            &run_,  &volume_jobs_, &network_, &storage_, &volume_backups_};
+    return {&exec_,        &logs_,    &stats_,   &images_,         &volumes_, &drives_,       &run_,
+            &volume_jobs_, &network_, &storage_, &volume_backups_, &health_,  &notifications_};
   }
 
  private:
@@ -45,6 +49,9 @@ class DaemonModules {
   adapters::LocalVolumeBackups backup_ports_;
   adapters::DockerExec backup_commands_;
   drivers::VolumeBackupsModule volume_backups_;
+  drivers::HealthModule health_;
+  adapters::CurlWebhookClient webhook_client_;
+  drivers::NotificationsModule notifications_;
 };
 
 }  // namespace app

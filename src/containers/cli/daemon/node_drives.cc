@@ -88,11 +88,8 @@ ports::Task<void> NodeDrives::check_fence(std::string drive) {
 }
 
 core::Result<std::string> drive_id_at(const std::string& path, bool may_mark) {
-  using adapters::DriveOperation;
-  const auto operation = may_mark ? DriveOperation::mark : DriveOperation::read_mark;
-  TRY(const auto response,
-      adapters::call_drive_worker({.operation = operation, .root = path}, kMarkTimeout));
-  return response.text.value_or("");
+  return may_mark ? adapters::call_drive_worker<adapters::mark_drive>(kMarkTimeout, path)
+                  : adapters::call_drive_worker<adapters::read_drive_id>(kMarkTimeout, path);
 }
 
 CommandSpec drive_worker_command() {
@@ -103,7 +100,7 @@ CommandSpec drive_worker_command() {
           .examples =
               "  # Serve the requests that arrive on standard input, which is a socket\n"
               "  clouduler drive-worker\n",
-          .run = [](const Invocation&) -> int { adapters::run_drive_worker(STDIN_FILENO); },
+          .run = [](const Invocation&) -> int { adapters::run_drive_worker(); },
           .details =
               "The daemon accesses drives in this separate process so that a hung drive cannot "
               "block it. You do not need to run this command yourself."};

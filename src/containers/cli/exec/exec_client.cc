@@ -10,6 +10,7 @@
 #include "base/cli/client/client_loop.h"
 #include "base/core/encoding/base64.h"
 #include "containers/cli/exec/exec_streams.h"
+#include "containers/model/api/monitoring.h"
 
 namespace app {
 namespace {
@@ -17,11 +18,14 @@ namespace {
 /// --json keeps all output in memory.
 constexpr std::size_t kMaxExecJsonOutput = std::size_t{64} << 20;
 
-ApiJson exec_body(const container::ExecOptions& options) {
-  return {{"command", options.command}, {"env", options.env},
-          {"user", options.user},       {"workdir", options.workdir},
-          {"stdin", options.has_stdin}, {"tty", options.has_terminal},
-          {"rows", options.size.rows},  {"columns", options.size.columns}};
+api::ExecRequest exec_request(const container::ExecOptions& options) {
+  return {.command = options.command,
+          .env = options.env,
+          .user = options.user,
+          .workdir = options.workdir,
+          .stdin_ = options.has_stdin,
+          .tty = options.has_terminal,
+          .size = api::TerminalSize{options.size.rows, options.size.columns}};
 }
 
 class ExecClient {
@@ -32,7 +36,7 @@ class ExecClient {
 
   ports::Task<int> run() {
     std::string target = "/v1/instances/" + escaped(job_.instance) + "/exec";
-    std::string body = exec_body(job_.options).dump();
+    std::string body = core::json_of(exec_request(job_.options)).dump();
     const auto opened =
         co_await streams_.connection().open(job_.api.nodes, std::move(target), std::move(body));
     if (!opened && opened.error().code == core::Errc::unknown) fail(opened.error().context);
@@ -100,7 +104,7 @@ ports::Task<int> run_exec_client(ports::asio::any_io_executor executor, ExecJob 
 }  // namespace
 
 int run_exec(const ExecJob& job) {
-  if (!is_valid_utf8(exec_body(job.options))) {
+  if (!is_valid_utf8(core::json_of(exec_request(job.options)))) {
     return complain(job.api.command,
                     "the command and its options must be valid UTF-8; send binary data on stdin",
                     kUsage);

@@ -11,6 +11,7 @@
 #include "base/cli/tell.h"
 #include "base/core/encoding/base64.h"
 #include "containers/cli/images/local_docker.h"
+#include "containers/model/api/images.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/model/spec/parts.h"
 
@@ -18,7 +19,6 @@ namespace app {
 namespace {
 
 using core::Errc;
-using core::HttpMethod;
 using core::Result;
 using ports::Task;
 
@@ -52,24 +52,23 @@ bool is_always_built(const container::compose::BuildSpec& build, const ImageOpti
 
 /// Sends a dry run to fill in `unresolved` and `sent`. The deploy itself reports any error.
 Task<ImageOptions> find_image_sources(AdminClient& client, const DeployImages& images,
-                                      ImageOptions options, ApiJson request) {
-  request["unbuilt"] = ApiJson::array();
+                                      ImageOptions options, api::Deploy request) {
   for (const auto& [service, build] : images.builds) {
-    if (is_always_built(build, options)) request["unbuilt"].push_back(service);
+    if (is_always_built(build, options)) request.unbuilt.push_back(service);
   }
-  if (options.builds_none || request["unbuilt"].size() == images.builds.size()) co_return options;
-  request["dry_run"] = true;
+  if (options.builds_none || request.unbuilt.size() == images.builds.size()) co_return options;
+  request.dry_run = true;
   const std::string target = "/v1/stacks/" + escaped(images.stack);
-  const auto response = co_await client.change(HttpMethod::put, target, std::move(request));
+  const auto response = co_await client.put<api::DeployResult>(target, request);
   if (!response) co_return options;
   const auto may_be_built = [&](const std::string& service) {
     const auto build = images.builds.find(service);
     return build != images.builds.end() && !is_always_built(build->second, options);
   };
-  for (const std::string& service : response->value("unresolved", container::Words())) {
+  for (const std::string& service : response->unresolved.value_or(container::Words())) {
     if (may_be_built(service)) options.unresolved.insert(service);
   }
-  for (const auto& [service, id] : response->value("image_ids", container::Texts())) {
+  for (const auto& [service, id] : response->image_ids.value_or(container::Texts())) {
     if (may_be_built(service)) options.sent[service] = id;
   }
   co_return options;
@@ -196,51 +195,44 @@ class LocalImageSet {
 };
 
 Task<Result<bool>> cluster_has_image(AdminClient& client, std::string id) {
-  const auto image = co_await client.get("/v1/images/" + escaped(id));
-  if (image) co_return !image->value("nodes", ApiJson::array()).empty();
+  const auto image = co_await client.get<api::SentImage>("/v1/images/" + escaped(id));
+  if (image) co_return !image->nodes.empty();
   if (image.error().code != Errc::not_found) co_return tl::unexpected(image.error());
   co_return core::fail(Errc::conflict, "the node cannot receive images; upgrade the cluster");
 }
 
-Result<ApiJson> chunk_body(const SavedImage& saved, std::uint64_t offset) {
+Result<api::ImageChunk> read_image_chunk(const SavedImage& saved, std::uint64_t offset) {
   std::string bytes(container::kMaxImageChunkBytes, '\0');
   std::size_t got = 0;
   const int error = adapters::read_at(saved.file.fd(), bytes.data(), bytes.size(), offset, got);
   if (error != 0) return adapters::disk_failure("cannot read", "the saved image", error);
   bytes.resize(got);
-  ApiJson body = ApiJson::object();
-  body["offset"] = offset;
-  body["base64"] = core::to_base64(bytes);
-  return body;
+  return api::ImageChunk{.offset = offset, .base64 = core::to_base64(bytes)};
 }
 
 /// Returns the name of the complete upload.
 Task<Result<std::string>> upload_image(AdminClient& client, SavedImage saved, std::string service) {
   tell("uploading the image of service {} ({} MiB)\n", service, ((saved.size - 1) >> 20) + 1);
-  ApiJson request = ApiJson::object();
-  request["size"] = saved.size;
+  const api::NewImageUpload request{.size = saved.size};
   const std::string target = "/v1/images/" + escaped(saved.id) + "/uploads";
-  CO_TRY(const ApiJson begun, co_await client.post(target, request));
-  const std::string upload = begun.value("upload", "");
-  const std::string chunks = "/v1/images/uploads/" + escaped(upload);
+  CO_TRY(const auto begun, co_await client.post<api::ImageUpload>(target, request));
+  const std::string chunks = "/v1/images/uploads/" + escaped(begun.upload);
   for (std::uint64_t offset = 0; offset < saved.size; offset += container::kMaxImageChunkBytes) {
     if (offset > 0 && offset % kUploadProgressBytes == 0) tell("uploaded {} MiB\n", offset >> 20);
-    CO_TRY(ApiJson body, chunk_body(saved, offset));
-    CO_TRY_VOID(co_await client.change(HttpMethod::put, chunks, std::move(body)));
+    CO_TRY(const api::ImageChunk chunk, read_image_chunk(saved, offset));
+    CO_TRY_VOID(co_await client.put<api::ImageChunkStored>(chunks, chunk));
   }
-  co_return upload;
+  co_return begun.upload;
 }
 
 Task<Result<void>> distribute_image(AdminClient& client, std::string id, std::string upload,
                                     std::string service) {
   const std::string target = "/v1/images/" + escaped(id) + "/distribute";
-  ApiJson request = ApiJson::object();
-  if (!upload.empty()) request["upload"] = upload;
+  const api::ImageDistribution request{.upload = std::move(upload)};
   for (bool is_first = true;; is_first = false) {
-    CO_TRY(const ApiJson image, co_await client.post(target, request));
-    if (image.value("ready", false)) {
-      const auto nodes = image.value("nodes", std::vector<std::string>());
-      tell("the image of service {} is on {}\n", service, fmt::join(nodes, ", "));
+    CO_TRY(const auto state, co_await client.post<api::DistributedImage>(target, request));
+    if (state.ready) {
+      tell("the image of service {} is on {}\n", service, fmt::join(state.image.nodes, ", "));
       co_return Result<void>();
     }
     if (is_first) tell("waiting for the nodes to load the image of service {}\n", service);
@@ -279,10 +271,11 @@ std::vector<FlagSpec> image_flags() {
                "Stop using the images that earlier deploys sent, so that the nodes pull them"})};
 }
 
-Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, ApiJson request,
-                                     bool is_dry_run) {
+Task<Result<api::Deploy>> provide_images(AdminClient& client, DeployImages images,
+                                         api::Deploy request) {
+  const bool is_dry_run = request.dry_run;
   CO_TRY(ImageOptions options, image_options(images.flags));
-  if (options.pulls) request["pull"] = true;
+  request.pull = options.pulls;
   options = co_await find_image_sources(client, images, options, request);
   if (options.sends_local) options.sent.clear();
   LocalImageSet local(images, options, is_dry_run);
@@ -297,8 +290,8 @@ Task<Result<ApiJson>> provide_images(AdminClient& client, DeployImages images, A
     }
     entry.second = sent.at(docker_id);
   }
-  request["image_ids"] = ids;
-  if (is_dry_run) request["unbuilt"] = local.uncertain();
+  request.image_ids = ids;
+  if (is_dry_run) request.unbuilt.assign(local.uncertain().begin(), local.uncertain().end());
   co_return request;
 }
 

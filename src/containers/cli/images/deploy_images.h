@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/cli/client/admin_call.h"
+#include "containers/model/api/deploys.h"
 #include "containers/model/compose/build_spec.h"
 #include "containers/model/spec/service_spec.h"
 
@@ -27,7 +28,7 @@ struct DeployImages {
 ///
 /// A dry run takes the same steps, but it uploads nothing and gives no name to the images that it
 /// builds. It lists the services whose image it cannot determine in `unbuilt`.
-ports::Task<core::Result<ApiJson>> provide_images(AdminClient& client, DeployImages images,
-                                                  ApiJson request, bool is_dry_run);
+ports::Task<core::Result<api::Deploy>> provide_images(AdminClient& client, DeployImages images,
+                                                      api::Deploy request);
 
 }  // namespace app

@@ -6,15 +6,17 @@
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/exec/exec_streams.h"
+#include "containers/model/api/images.h"
 #include "containers/model/registry/registry_name.h"
 
 namespace app {
 namespace {
 
-core::Result<std::string> registry_target(const Invocation& invocation) {
-  const bool is_named = !invocation.arguments.empty() && !invocation.arguments[0].empty();
+core::Result<std::string> registry_target(const std::vector<std::string>& arguments) {
+  const bool is_named = !arguments.empty() && !arguments[0].empty();
   TRY(const std::string registry,
-      container::registry_name(is_named ? invocation.arguments[0] : container::kDockerHubRegistry));
+      container::registry_name(is_named ? arguments[0] : container::kDockerHubRegistry));
   return "/v1/registries/" + escaped(registry);
 }
 
@@ -40,46 +42,38 @@ core::Result<std::string> read_password(const Flags& flags) {
                     "cannot prompt for the password without a terminal; use --password-stdin");
 }
 
-core::Result<ApiRequest> login_request(const Invocation& invocation) {
-  TRY(std::string target, registry_target(invocation));
-  if (!invocation.flags.is_set("username")) {
-    return core::fail(core::Errc::invalid, "--username is required");
-  }
-  TRY(const std::string password, read_password(invocation.flags));
-  ApiJson body{{"username", invocation.flags.text("username")}, {"password", password}};
-  // The two error handlers give different results only for invalid UTF-8.
-  if (body.dump(-1, ' ', false, ApiJson::error_handler_t::ignore) !=
-      body.dump(-1, ' ', false, ApiJson::error_handler_t::replace)) {
-    return core::fail(core::Errc::invalid, "the username and the password must be valid UTF-8");
-  }
-  return ApiRequest{
-      .method = core::HttpMethod::put, .target = std::move(target), .body = std::move(body)};
+core::Result<api::NewRegistryLogin> login_request(const Flags& flags) {
+  if (!flags.is_set("username")) return core::fail(core::Errc::invalid, "--username is required");
+  TRY(std::string password, read_password(flags));
+  api::NewRegistryLogin request{.username = flags.text("username"),
+                                .password = std::move(password)};
+  if (is_valid_utf8(core::json_of(request))) return request;
+  return core::fail(core::Errc::invalid, "the username and the password must be valid UTF-8");
+}
+
+AdminTask send_login(AdminCall& call, std::string target, api::NewRegistryLogin request) {
+  CO_TRY(const auto login, co_await call.client.put<api::RegistryLogin>(target, request));
+  co_return call.show(
+      login, fmt::format("the cluster is logged in to {} as {}\n", login.registry, login.username));
 }
 
 int registry_login(const Invocation& invocation) {
-  const auto request = login_request(invocation);
-  if (!request) return complain("registry login", request.error());
-  return show_response(invocation, kContainerApi, *request, [](const ApiJson& login) {
-    return fmt::format("the cluster is logged in to {} as {}\n", login.value("registry", ""),
-                       login.value("username", ""));
-  });
+  const auto target = registry_target(invocation.arguments);
+  if (!target) return complain(invocation.command, target.error());
+  const auto request = login_request(invocation.flags);
+  if (!request) return complain(invocation.command, request.error());
+  return run_admin(invocation, admin_options(invocation, kContainerApi),
+                   [&](AdminCall& call) { return send_login(call, *target, *request); });
 }
 
-int registry_logout(const Invocation& invocation) {
-  const auto target = registry_target(invocation);
-  if (!target) return complain("registry logout", target.error());
-  return show_response(
-      invocation, kContainerApi, {.method = core::HttpMethod::remove, .target = *target},
-      [](const ApiJson& login) {
-        return fmt::format("the cluster is logged out of {}\n", login.value("registry", ""));
-      });
+AdminTask registry_logout(AdminCall& call) {
+  CO_TRY(const std::string target, registry_target(call.arguments));
+  CO_TRY(const auto logout, co_await call.client.remove<api::RegistryLogout>(target));
+  co_return call.show(logout, fmt::format("the cluster is logged out of {}\n", logout.registry));
 }
 
-int registry_ls(const Invocation& invocation) {
-  return show_response(
-      invocation, kContainerApi, {.target = "/v1/registries"}, [](const ApiJson& list) {
-        return table_of(list["registries"], {"registry", "username", "changed_at"});
-      });
+std::string registry_table(const Reply<api::RegistryLoginList>& list) {
+  return table_of(list.json["registries"], {"registry", "username", "changed_at"});
 }
 
 CommandSpec registry_login_command() {
@@ -116,7 +110,7 @@ std::vector<CommandSpec> registry_commands() {
            .flags = api_flags(),
            .examples = "  # Log out of ghcr.io\n"
                        "  clouduler registry logout ghcr.io\n",
-           .run = registry_logout,
+           .run = calls(kContainerApi, registry_logout),
            .details = "SERVER defaults to Docker Hub."},
           {.path = "registry ls",
            .summary = "List the cluster's registry logins, without passwords",
@@ -124,7 +118,7 @@ std::vector<CommandSpec> registry_commands() {
            .flags = api_flags(),
            .examples = "  # List the logins\n"
                        "  clouduler registry ls\n",
-           .run = registry_ls}};
+           .run = shows(kContainerApi, "/v1/registries", registry_table)}};
 }
 
 }  // namespace app

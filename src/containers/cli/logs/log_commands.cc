@@ -43,9 +43,9 @@ class LogPrinter {
       : command_(std::move(command)), is_json_(style.is_json), formatter_(style) {}
 
   /// Returns false if stdout cannot be written any more.
-  bool print_all(const std::vector<LogEntry>& entries) {
+  bool print_all(const std::vector<api::LogRecord>& entries) {
     std::string text;
-    for (const LogEntry& entry : entries) {
+    for (const api::LogRecord& entry : entries) {
       const bool is_notice = entry.stream == "notice";
       has_notices_ = has_notices_ || is_notice;
       if (is_json_ || !is_notice) {

@@ -8,18 +8,12 @@
 
 namespace app {
 
-std::string LogFormatter::format(const LogEntry& entry) {
+std::string LogFormatter::format(const api::LogRecord& entry) {
   if (style_.is_json) {
-    ApiJson json{{"time", entry.time},
-                 {"instance", entry.instance},
-                 {"node", entry.node},
-                 {"stream", entry.stream},
-                 {"text", entry.text}};
-    if (entry.is_partial) json["partial"] = true;
-    return json.dump(-1, ' ', false, ApiJson::error_handler_t::replace) + "\n";
+    return core::json_of(entry).dump(-1, ' ', false, ApiJson::error_handler_t::replace) + "\n";
   }
   std::string text;
-  std::pair source(entry.instance, entry.stream);
+  std::pair source(entry.instance, entry.stream.text);
   if (open_line_ != source) {
     text = finish();
     if (style_.has_prefix) {
@@ -31,7 +25,7 @@ std::string LogFormatter::format(const LogEntry& entry) {
   }
   open_line_ = std::move(source);
   text += entry.text;
-  if (!entry.is_partial) text += finish();
+  if (!entry.partial) text += finish();
   return text;
 }
 

@@ -20,7 +20,7 @@ class LogFormatter {
  public:
   explicit LogFormatter(LogStyle style) : style_(style) {}
 
-  std::string format(const LogEntry& entry);
+  std::string format(const api::LogRecord& entry);
 
   /// Returns a line break if the output ends in the middle of a line.
   std::string finish();

@@ -19,25 +19,16 @@ tl::unexpected<core::Error> not_a_log_response() {
 }
 
 /// Removes the complete lines from `pending` and returns their records.
-core::Result<std::vector<LogEntry>> take_log_entries(std::string& pending) {
-  std::vector<LogEntry> entries;
+core::Result<std::vector<api::LogRecord>> take_log_entries(std::string& pending) {
+  std::vector<api::LogRecord> entries;
   std::string_view rest = pending;
   for (std::size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
     const std::string_view line = rest.substr(0, end);
     rest.remove_prefix(end + 1);
     if (line.empty()) continue;  // A keep-alive.
-    ApiJson json = core::json_or_null<ApiJson>(line);
-    if (!json.is_object()) return not_a_log_response();
-    const auto text_of = [&json](const char* name) {
-      ApiJson& value = json[name];
-      return value.is_string() ? std::move(value.get_ref<std::string&>()) : std::string();
-    };
-    entries.push_back({.time = text_of("time"),
-                       .instance = text_of("instance"),
-                       .node = text_of("node"),
-                       .stream = text_of("stream"),
-                       .text = text_of("text"),
-                       .is_partial = json.contains("partial") && json["partial"] == true});
+    auto entry = core::read_response<api::LogRecord>(core::json_or_null<ApiJson>(line));
+    if (!entry) return not_a_log_response();
+    entries.push_back(std::move(*entry));
   }
   pending.erase(0, pending.size() - rest.size());
   if (pending.size() > kMaxLogResponseLine) return not_a_log_response();

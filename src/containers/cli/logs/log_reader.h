@@ -5,20 +5,9 @@
 #include <vector>
 
 #include "base/cli/client/stream_client.h"
+#include "containers/model/api/monitoring.h"
 
 namespace app {
-
-/// One record of a log route's response.
-struct LogEntry {
-  std::string time;  // RFC 3339 in UTC, with nine fractional digits.
-  std::string instance;
-  std::string node;
-  std::string stream;  // stdout, stderr, or notice for a message from the cluster.
-  std::string text;    // One line, without its line break.
-  /// The line was too long for one record, and the instance's next record continues it.
-  bool is_partial = false;
-  bool operator==(const LogEntry&) const = default;
-};
 
 /// Reads the NDJSON response of a log route, such as `/v1/services/shop.web/logs?follow=1`.
 ///
@@ -27,7 +16,7 @@ struct LogEntry {
 class LogReader {
  public:
   /// Receives the records that arrived together. Returns false to stop reading.
-  using Consumer = std::function<bool(const std::vector<LogEntry>&)>;
+  using Consumer = std::function<bool(const std::vector<api::LogRecord>&)>;
 
   LogReader(ports::asio::any_io_executor executor, Endpoints nodes)
       : client_(std::move(executor), std::move(nodes)) {}

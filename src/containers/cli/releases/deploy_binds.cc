@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -45,8 +46,8 @@ std::string deploy_command_text(const std::string& stack, const Flags& flags) {
   return text;
 }
 
-bool has_source_action(const ApiJson& outcome, const char* action) {
-  return json_field::text(outcome, "source_action") == action;
+std::span<const api::VolumeOutcome> outcomes_of(const api::DeployResult& result) {
+  return result.outcomes ? result.outcomes->volumes : std::span<const api::VolumeOutcome>();
 }
 
 }  // namespace
@@ -58,11 +59,11 @@ FlagSpec update_owners_flag() {
 }
 
 core::Result<void> add_project_owner(const Flags& flags, const std::string& compose_file,
-                                     ApiJson& request) {
+                                     api::Deploy& request) {
   TRY(const bool updates, flags.on("update-owners"));
   struct stat status {};
   if (!updates && compose_file != "-" && ::stat(compose_file.c_str(), &status) == 0) {
-    request["project_owner"] = fmt::format("{}:{}", status.st_uid, status.st_gid);
+    request.project_owner = fmt::format("{}:{}", status.st_uid, status.st_gid);
   }
   return {};
 }
@@ -78,42 +79,38 @@ DeployBinds::DeployBinds(const std::string& stack, const Flags& flags,
   }
 }
 
-std::optional<ApiJson> DeployBinds::find_waiting_copy(const ApiJson& stack) const {
-  const ApiJson binds = json_field::list(stack, "binds");
-  for (const ApiJson& copy : binds) {
-    const auto blocks = [&copy](const ApiJson& other) {
-      return other["volume"] == copy["volume"] && !other["job"].is_null();
+std::optional<api::Bind> DeployBinds::find_waiting_copy(const api::StackDetails& stack) const {
+  for (const api::Bind& copy : stack.binds) {
+    const auto blocks = [&copy](const api::Bind& other) {
+      return other.volume == copy.volume && other.job;
     };
-    const bool is_due = copy["state"] == "awaiting-data" && copy["placed"] == true &&
-                        streamed_.contains(json_field::text(copy, "source"));
-    if (is_due && std::ranges::none_of(binds, blocks))
-      return std::optional<ApiJson>(std::in_place, copy);
+    const bool is_due =
+        copy.state == "awaiting-data" && copy.placed && streamed_.contains(copy.source);
+    if (is_due && std::ranges::none_of(stack.binds, blocks)) return copy;
   }
   return std::nullopt;
 }
 
-bool DeployBinds::may_need_transfer(const ApiJson& stack) const {
-  for (const ApiJson& copy : json_field::list(stack, "binds")) {
-    const bool is_open = copy["state"] == "updating" || copy["state"] == "awaiting-data";
-    const bool is_large = streamed_.contains(json_field::text(copy, "source"));
-    if (is_open && is_large && copy["placed"] == true) return true;
+bool DeployBinds::may_need_transfer(const api::StackDetails& stack) const {
+  for (const api::Bind& copy : stack.binds) {
+    const bool is_open = copy.state == "updating" || copy.state == "awaiting-data";
+    if (is_open && copy.placed && streamed_.contains(copy.source)) return true;
   }
-  return std::ranges::any_of(json_field::list(stack, "instances"), [this](const ApiJson& instance) {
-    if (!services_.contains(json_field::text(instance, "service"))) return false;
-    const bool is_unplaced = instance["desired"] == "running" && instance["node"].is_null();
-    return is_unplaced || json_field::flag(instance, "outdated");
+  return std::ranges::any_of(stack.runs.instances, [this](const api::Instance& instance) {
+    const bool is_unplaced = instance.desired == "running" && !instance.node;
+    return services_.contains(instance.service) && (is_unplaced || instance.outdated);
   });
 }
 
-ports::Task<core::Result<void>> DeployBinds::send(AdminCall& call, ApiJson copy) const {
+ports::Task<core::Result<void>> DeployBinds::send(AdminCall& call, api::Bind copy) const {
   static adapters::AsioTimers timers;  // The archive's worker may outlive this call.
-  const std::string source = json_field::text(copy, "source");
+  const std::string& source = copy.source;
   const StreamedSource& local = streamed_.at(source);
   tell("sending {} ({} {}, {}) to {}\n", source, local.files, local.files == 1 ? "file" : "files",
-       core::size_text(local.bytes), json_field::text(copy, "location"));
+       core::size_text(local.bytes), copy.location);
   CO_TRY(auto archive, adapters::pack_local_path(call.executor, timers, local.path));
-  ApiJson request{{"kind", "import"}, {"volume", copy["volume"]}};
-  if (!json_field::text(copy, "node").empty()) request["node"] = copy["node"];
+  api::NewVolumeJob request{.kind = "import", .volume = copy.volume};
+  if (!copy.node.empty()) request.node = copy.node;
   const auto job = co_await import_archive(call, std::move(request), std::move(archive));
   if (!job) {
     co_return core::fail(core::Errc::conflict,
@@ -121,18 +118,17 @@ ports::Task<core::Result<void>> DeployBinds::send(AdminCall& call, ApiJson copy)
                                      "repeat the deploy",
                                      source, job.error().context));
   }
-  tell("{}", warnings_text(*job));
+  tell("{}", warnings_text(job->warnings));
   co_return core::Result<void>();
 }
 
-ports::Task<core::Result<ApiJson>> DeployBinds::await(AdminCall& call, InstanceWait wait,
-                                                      bool until_up) const {
-  std::optional<ApiJson> paused_at;  // The stack, if the wait has ended for one of these reasons.
-  std::optional<ApiJson> copy;
-  wait.select = [&, select = wait.select](const ApiJson& response) -> core::Result<ApiJson> {
-    TRY(ApiJson stack, select(response));
-    copy = find_waiting_copy(stack);
-    if (!copy && (until_up || may_need_transfer(stack))) return stack;
+ports::Task<core::Result<AwaitedStack>> DeployBinds::await(AdminCall& call, InstanceWait wait,
+                                                           bool until_up) const {
+  std::optional<AwaitedStack> paused_at;  // If the wait has ended for one of these reasons.
+  std::optional<api::Bind> copy;
+  wait.inspect = [&](AwaitedStack& stack) -> core::Result<void> {
+    copy = find_waiting_copy(stack.details);
+    if (!copy && (until_up || may_need_transfer(stack.details))) return {};
     paused_at = std::move(stack);
     return core::fail(core::Errc::conflict, "the wait is paused");
   };
@@ -154,42 +150,42 @@ void DeployBinds::print_command(const char* condition, const std::string& source
       condition, source, command_, shell_word(source));
 }
 
-void DeployBinds::print_choices(const ApiJson& response) const {
+void DeployBinds::print_choices(const api::DeployResult& response) const {
   std::map<std::string, bool> is_kept;  // By source.
-  for (const ApiJson& outcome : json_field::list(response, "volumes")) {
-    if (!outcome.contains("source_action") || outcome["action"] == "new") continue;
-    bool& kept = is_kept[json_field::text(outcome, "source")];
-    kept = kept || has_source_action(outcome, "keep");
+  for (const api::VolumeOutcome& outcome : outcomes_of(response)) {
+    if (!outcome.source_action || outcome.action == "new") continue;
+    bool& kept = is_kept[outcome.source];
+    kept = kept || outcome.source_action.value_or("") == "keep";
   }
   for (const auto& [source, kept] : is_kept) {
     print_command(kept ? "" : "a modified volume is not updated; ", source);
   }
 }
 
-core::Result<void> DeployBinds::print_results(const ApiJson& accepted, const ApiJson& stack) const {
+core::Result<void> DeployBinds::print_results(const api::DeployResult& accepted,
+                                              const api::StackDetails& stack) const {
   std::set<std::string> kept;
   std::vector<std::string> errors;
-  for (const ApiJson& outcome : json_field::list(accepted, "volumes")) {
-    const std::string source = json_field::text(outcome, "source");
-    if (has_source_action(outcome, "keep")) kept.insert(source);
-    if (!has_source_action(outcome, "follow")) continue;
-    const bool is_new = outcome["action"] == "new";
-    for (const ApiJson& copy : json_field::list(stack, "binds")) {
-      if (copy["volume"] != outcome["name"]) continue;
-      if (!is_new && copy["location"] != outcome["location"]) continue;
-      const std::string volume = fmt::format("volume {} on {}", json_field::text(copy, "volume"),
-                                             json_field::text(copy, "location"));
-      if (copy["state"] == "modified") {
+  for (const api::VolumeOutcome& outcome : outcomes_of(accepted)) {
+    const std::string& source = outcome.source;
+    if (outcome.source_action.value_or("") == "keep") kept.insert(source);
+    if (outcome.source_action.value_or("") != "follow") continue;
+    const bool is_new = outcome.action == "new";
+    for (const api::Bind& copy : stack.binds) {
+      if (copy.volume != outcome.name) continue;
+      if (!is_new && copy.location != outcome.location) continue;
+      const std::string volume = fmt::format("volume {} on {}", copy.volume, copy.location);
+      if (copy.state == "modified") {
         tell(
             "warning: {} has changed, but {} keeps its data: the data was modified after its "
             "upload\n",
             source, volume);
         kept.insert(source);
-      } else if (copy["state"] == "outdated") {
-        const std::string why = json_field::text(copy, "error");
+      } else if (copy.state == "outdated") {
+        const std::string why = copy.error.value_or("");
         errors.push_back(fmt::format("{} was not updated from {}: {}", volume, source,
                                      why.empty() ? "the stack has changed meanwhile" : why));
-      } else if (copy["state"] != "current") {
+      } else if (copy.state != "current") {
         tell("{} is not in use, and will be updated from {} later\n", volume, source);
       } else if (!is_new) {
         tell("{} is updated from {}; its old data is a retired copy\n", volume, source);

@@ -8,6 +8,7 @@
 #include "base/cli/client/admin_call.h"
 #include "containers/cli/await_instances.h"
 #include "containers/cli/compose/project_files.h"
+#include "containers/model/api/deploys.h"
 
 namespace app {
 
@@ -15,7 +16,7 @@ FlagSpec update_owners_flag();
 
 /// Adds the owner of the compose file to a deploy request, unless update_owners_flag() is set.
 core::Result<void> add_project_owner(const Flags& flags, const std::string& compose_file,
-                                     ApiJson& request);
+                                     api::Deploy& request);
 
 /// What `stack deploy` does for the writable relative binds of its stack.
 class DeployBinds {
@@ -29,19 +30,21 @@ class DeployBinds {
   /// Like await_up(), but it also sends large sources to the copies that wait for them. The time of
   /// a transfer does not count against the deadline. Without `until_up`, it returns once no
   /// instance can need a transfer any more.
-  ports::Task<core::Result<ApiJson>> await(AdminCall& call, InstanceWait wait, bool until_up) const;
+  ports::Task<core::Result<AwaitedStack>> await(AdminCall& call, InstanceWait wait,
+                                                bool until_up) const;
 
   /// Prints the command that replaces data that the deploy has kept, or may keep.
-  void print_choices(const ApiJson& response) const;
+  void print_choices(const api::DeployResult& response) const;
 
   /// Prints the result for each volume that was to follow its source, and print_choices() for those
   /// that have not. Fails if an update has failed.
-  core::Result<void> print_results(const ApiJson& accepted, const ApiJson& stack) const;
+  core::Result<void> print_results(const api::DeployResult& accepted,
+                                   const api::StackDetails& stack) const;
 
  private:
-  std::optional<ApiJson> find_waiting_copy(const ApiJson& stack) const;
-  bool may_need_transfer(const ApiJson& stack) const;
-  ports::Task<core::Result<void>> send(AdminCall& call, ApiJson copy) const;
+  std::optional<api::Bind> find_waiting_copy(const api::StackDetails& stack) const;
+  bool may_need_transfer(const api::StackDetails& stack) const;
+  ports::Task<core::Result<void>> send(AdminCall& call, api::Bind copy) const;
   void print_command(const char* condition, const std::string& source) const;
 
   std::string command_;  // This deploy, with the flags that select its files and its cluster.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <set>
 #include <vector>
@@ -15,8 +16,8 @@ namespace {
 // `--json` lists all of them.
 constexpr std::size_t kMaxListedInstances = 5;
 
-std::string instance_list_text(const ApiJson& ids) {
-  return container::short_list(ids.get<std::vector<std::string>>(), kMaxListedInstances);
+std::string instance_list_text(const api::Strings& ids) {
+  return container::short_list(ids, kMaxListedInstances);
 }
 
 std::string instance_count_text(std::size_t count) {
@@ -24,36 +25,36 @@ std::string instance_count_text(std::size_t count) {
 }
 
 /// `stop-first, 1 at a time`.
-std::string restart_pace_text(const ApiJson& service) {
-  std::string text = service["order"].get<std::string>();
-  if (const ApiJson& reason = service["stop_first_reason"]; reason.is_string()) {
-    text += " because " + reason.get<std::string>();
-  }
-  if (service["restarts"].size() == 1) return text;
-  const auto at_once = service["parallelism"].get<std::size_t>();
+std::string restart_pace_text(const api::ServiceForecast& service) {
+  std::string text = service.order.value_or("").text;
+  if (service.stop_first_reason) text += " because " + *service.stop_first_reason;
+  if (service.restarts.size() == 1) return text;
+  const std::uint64_t at_once = service.parallelism.value_or(0);
   return text + (at_once == 0 ? ", all at once" : fmt::format(", {} at a time", at_once));
 }
 
 /// The sources whose update restarts the service.
-std::set<std::string> followed_sources_of(const ApiJson& response, const ApiJson& service) {
+std::set<std::string> followed_sources_of(const api::DeployResult& response,
+                                          const std::string& service) {
   std::set<std::string> sources;
-  for (const ApiJson& volume : response.value("volumes", ApiJson::array())) {
-    if (volume.value("source_action", "") != "follow" || volume["action"] == "new") continue;
-    for (const ApiJson& name : volume.value("services", ApiJson::array())) {
-      if (name == service["name"]) sources.insert(volume.value("source", ""));
-    }
+  if (!response.outcomes) return sources;
+  for (const api::VolumeOutcome& volume : response.outcomes->volumes) {
+    if (volume.source_action.value_or("") != "follow" || volume.action == "new") continue;
+    if (volume.services && std::ranges::count(*volume.services, service) > 0)
+      sources.insert(volume.source);
   }
   return sources;
 }
 
-std::string service_forecast_text(const ApiJson& service, const std::set<std::string>& followed) {
-  const auto action = service["action"].get<std::string>();
-  const auto before = service["instances_before"].get<std::size_t>();
-  const auto after = service["instances_after"].get<std::size_t>();
+std::string service_forecast_text(const api::ServiceForecast& service,
+                                  const std::set<std::string>& followed) {
+  const std::string& action = service.action;
+  const std::uint64_t before = service.instances_before;
+  const std::uint64_t after = service.instances_after;
   if (action == "created") return "created, with " + instance_count_text(after);
   if (action == "removed") return "removed, with " + instance_count_text(before);
-  const ApiJson& restarts = service["restarts"];
-  const ApiJson& failed = service["failed"];
+  const api::Strings& restarts = service.restarts;
+  const api::Strings& failed = service.failed;
   std::vector<std::string> parts;
   if (before != after) {
     parts.push_back(fmt::format("scaled from {} to {}", before, instance_count_text(after)));
@@ -65,38 +66,37 @@ std::string service_forecast_text(const ApiJson& service, const std::set<std::st
     if (!failed.empty()) parts.push_back("retries the failed " + instance_list_text(failed));
     if (!followed.empty()) {
       parts.push_back(fmt::format("restarts to update {}", fmt::join(followed, ", ")));
-    } else if (service.value("unbuilt", false)) {
+    } else if (service.unbuilt) {
       parts.emplace_back("restarts if its image changes");
     } else if (action == "updated") {
       parts.emplace_back("updated without a restart");
     }
   }
-  if (const auto settings = service["settings"].get<std::vector<std::string>>();
-      !settings.empty()) {
-    parts.push_back(fmt::format("changed: {}", fmt::join(settings, ", ")));
+  if (!service.settings.empty()) {
+    parts.push_back(fmt::format("changed: {}", fmt::join(service.settings, ", ")));
   }
   return parts.empty() ? "unchanged" : fmt::format("{}", fmt::join(parts, "; "));
 }
 
 }  // namespace
 
-std::string dry_run_text(const ApiJson& response) {
-  const std::string stack = response.value("name", "");
+std::string dry_run_text(const api::DeployResult& response) {
   std::string text;
-  if (response.contains("refusal")) {
+  if (response.refusal) {
     return fmt::format("{}the deploy would be refused: {}\ndry run: nothing was changed\n",
-                       volume_plan_text(response), response.value("refusal", ""));
+                       volume_plan_text(response.outcomes), *response.refusal);
   }
-  if (!response.contains("services")) {
+  if (!response.forecast.services) {
     text = fmt::format("change: {} (upgrade the node to see the effect on each service)\n",
-                       response.value("change", ""));
+                       response.change.value_or(""));
   } else {
-    for (const ApiJson& service : response["services"]) {
-      text += fmt::format("{}.{}: {}\n", stack, service.value("name", ""),
-                          service_forecast_text(service, followed_sources_of(response, service)));
+    for (const api::ServiceForecast& service : *response.forecast.services) {
+      text +=
+          fmt::format("{}.{}: {}\n", response.name, service.name,
+                      service_forecast_text(service, followed_sources_of(response, service.name)));
     }
   }
-  return text + volume_plan_text(response) + "dry run: nothing was changed\n";
+  return text + volume_plan_text(response.outcomes) + "dry run: nothing was changed\n";
 }
 
 }  // namespace app

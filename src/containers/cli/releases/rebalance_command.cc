@@ -10,68 +10,64 @@
 #include "base/cli/terminal.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/releases/release_wait.h"
+#include "containers/model/api/operations.h"
 
 namespace app {
 namespace {
 
 constexpr const char* kRebalanceTarget = "/v1/rebalance";
 
-std::string pinned_text(const ApiJson& pinned) {
-  if (pinned.empty()) return "";
-  return "\ninstances that cannot move:\n" + table_of(pinned, {"instance", "why"});
-}
-
-std::string rebalance_plan_text(const ApiJson& plan) {
-  if (plan["moves"].empty()) {
-    return "no move would improve the balance\n" + pinned_text(plan["pinned"]);
+std::string rebalance_plan_text(const Reply<api::RebalancePlan>& plan) {
+  std::string text = "no move would improve the balance\n";
+  if (!plan.moves.empty()) {
+    text = table_of(plan.json["moves"], {"instance", "from", "to", "with", "interrupts"});
+    if (plan.truncated)
+      text += "the plan has the maximum length; run the command again afterwards\n";
+    text += "\ninstances per node:\n" + table_of(plan.json["nodes"], {"name", "before", "after"});
   }
-  std::string text = table_of(plan["moves"], {"instance", "from", "to", "with", "interrupts"});
-  if (plan.value("truncated", false)) {
-    text += "the plan has the maximum length; run the command again afterwards\n";
-  }
-  return text + "\ninstances per node:\n" + table_of(plan["nodes"], {"name", "before", "after"}) +
-         pinned_text(plan["pinned"]);
+  if (plan.pinned.empty()) return text;
+  return text + "\ninstances that cannot move:\n" +
+         table_of(plan.json["pinned"], {"instance", "why"});
 }
 
 /// Fails if an instance of the move, which has started with the entry `index`, is on another node
 /// than its destination.
-core::Result<ApiJson> check_destination(const ApiJson& move, std::uint64_t index, ApiJson stack) {
-  for (const ApiJson& instance : stack["instances"]) {
-    const ApiJson& node = instance["node"];
-    if (node.is_null() || node == move["to"]) continue;
-    if (node == move["from"] && instance.value("epoch", index) < index) {
-      return core::fail(core::Errc::unavailable, instance.value("id", "") + " has not moved yet");
+core::Result<void> check_destination(const api::Move& move, std::uint64_t index,
+                                     const AwaitedStack& stack) {
+  for (const api::Instance& instance : stack.details.runs.instances) {
+    if (!instance.node || *instance.node == move.to) continue;
+    if (*instance.node == move.from && instance.epoch < index) {
+      return core::fail(core::Errc::unavailable, instance.id + " has not moved yet");
     }
-    return core::fail(
-        core::Errc::conflict,
-        fmt::format("{} was placed on node {}, because node {} can no longer take it",
-                    instance.value("id", ""), node.get<std::string>(), move.value("to", "")));
+    return core::fail(core::Errc::conflict,
+                      fmt::format("{} was placed on node {}, because node {} can no longer take it",
+                                  instance.id, *instance.node, move.to));
   }
-  return stack;
+  return {};
 }
 
-/// Starts the first of `moves`, and waits until its new containers are up and its old ones have
+/// Starts the first remaining move, and waits until its new containers are up and its old ones have
 /// stopped, because the next move may need their ports or resources.
-ports::Task<core::Result<void>> carry_out_first_move(AdminClient& client, ApiJson moves,
+ports::Task<core::Result<void>> carry_out_first_move(AdminClient& client,
+                                                     const api::Rebalance& remaining,
                                                      core::Time timeout) {
-  const ApiJson move = moves.front();
-  const std::string id = move.value("instance", "");
-  const ApiJson body{{"moves", moves}};
-  CO_TRY(const ApiJson started, co_await client.post(kRebalanceTarget, body));
-  tell("moving {} from {} to {}\n", id, move.value("from", ""), move.value("to", ""));
-  auto ids = move["with"].get<std::set<std::string>>();
+  const api::Move& move = remaining.moves.front();
+  const std::string& id = move.instance;
+  CO_TRY(const auto started,
+         co_await client.post<api::RebalanceStarted>(kRebalanceTarget, remaining));
+  tell("moving {} from {} to {}\n", id, move.from, move.to);
+  std::set<std::string> ids(move.with.begin(), move.with.end());
   ids.insert(id);
-  const InstanceFilter is_moved = [ids](const std::string& one) { return ids.contains(one); };
-  const std::uint64_t index = started.value("applied_index", std::uint64_t{0});
-  const InstanceWait stopped = wait_for_change(id.substr(0, id.find('.')), index, is_moved,
-                                               std::chrono::steady_clock::now() + timeout);
+  const InstanceWait stopped{
+      .stack = id.substr(0, id.find('.')),
+      .deadline = std::chrono::steady_clock::now() + timeout,
+      .is_selected = [&ids](const std::string& one) { return ids.contains(one); },
+      .index = started.applied_index};
   InstanceWait arrived = stopped;
-  arrived.select = [move, index, is_moved](const ApiJson& stack) -> core::Result<ApiJson> {
-    TRY(ApiJson selected, select_changed(stack, index, is_moved));
-    return check_destination(move, index, std::move(selected));
+  arrived.inspect = [&](AwaitedStack& stack) {
+    return check_destination(move, stopped.index, stack);
   };
-  const auto up = co_await await_up(client, std::move(arrived));
-  if (!up) co_return tl::unexpected(up.error());
+  CO_TRY_VOID(co_await await_up(client, std::move(arrived)));
   co_return co_await await_stopped(client, stopped);
 }
 
@@ -92,25 +88,26 @@ AdminTask rebalance_cluster(AdminCall& call) {
   CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(0)));
-  CO_TRY(ApiJson plan, co_await call.client.get(kRebalanceTarget));
-  plan["moved"] = 0;
-  ApiJson remaining = plan["moves"];
-  const std::size_t total = remaining.size();
-  if (is_dry || total == 0) co_return call.show(plan, rebalance_plan_text);
+  CO_TRY(auto plan, co_await call.client.get<api::RebalancePlan>(kRebalanceTarget));
+  plan.json["moved"] = 0;
+  api::Rebalance remaining{.moves = plan.moves};
+  const std::size_t total = remaining.moves.size();
+  if (is_dry || total == 0) co_return call.show(plan, rebalance_plan_text(plan));
   tell("{}\n", rebalance_plan_text(plan));
   if (!is_confirmed) CO_TRY_VOID(confirm_rebalance(total));
   // The node may have closed the first connection while the prompt was waiting.
   AdminClient mover(http_channel(call.executor, call.nodes), call.api.name);
-  while (!remaining.empty()) {
+  while (!remaining.moves.empty()) {
     const auto moved = co_await carry_out_first_move(mover, remaining, timeout);
     if (!moved) {
-      const std::string line = fmt::format("stopped after {} of {} moves: {}",
-                                           total - remaining.size(), total, moved.error().context);
+      const std::string line =
+          fmt::format("stopped after {} of {} moves: {}", total - remaining.moves.size(), total,
+                      moved.error().context);
       co_return complain(call.command, line, kFailed);
     }
-    remaining.erase(remaining.begin());
+    remaining.moves.erase(remaining.moves.begin());
   }
-  plan["moved"] = total;
+  plan.json["moved"] = total;
   co_return call.show(plan, fmt::format("completed {} move{}\n", total, total == 1 ? "" : "s"));
 }
 

@@ -1,8 +1,6 @@
 #include "containers/cli/releases/release_wait.h"
 
 #include <cstdio>
-#include <set>
-#include <utility>
 
 #include "base/cli/client/client_flags.h"
 #include "base/cli/tell.h"
@@ -15,51 +13,17 @@ std::vector<FlagSpec> release_flags() {
                    {{"timeout", "DURATION", "10m", "Maximum time to wait for the instances"}}));
 }
 
-void print_release_warnings(const ApiJson& response) {
-  for (const std::string& warning : response.value("warnings", std::vector<std::string>())) {
-    tell("{}\n", warning);
-  }
+void print_release_warnings(const api::Strings& warnings) {
+  for (const std::string& warning : warnings) tell("{}\n", warning);
 }
 
-core::Result<ApiJson> select_changed(const ApiJson& stack, std::uint64_t index,
-                                     const InstanceFilter& is_selected) {
-  if (stack.value("applied_index", std::uint64_t{0}) < index) {
-    return core::fail(core::Errc::unavailable, "the node has not applied this change yet");
-  }
-  ApiJson selected = stack;
-  for (const char* list : {"instances", "leaving"}) {
-    selected[list] = ApiJson::array();
-    for (const ApiJson& instance : stack[list]) {
-      if (is_selected(instance.value("id", ""))) selected[list].push_back(instance);
-    }
-  }
-  std::set<std::string> services;
-  for (const ApiJson& instance : selected["instances"]) {
-    services.insert(instance.value("service", ""));
-  }
-  selected["updates"] = ApiJson::array();
-  for (const ApiJson& update : stack["updates"]) {
-    const std::string phase = update.value("phase", "");
-    const bool has_ended = phase == "completed" || phase == "rolled_back";
-    const bool is_earlier = has_ended && update.value("since", index) < index;
-    if (!is_earlier && services.contains(update.value("service", ""))) {
-      selected["updates"].push_back(update);
-    }
-  }
-  return selected;
-}
-
-InstanceWait wait_for_change(const std::string& stack, std::uint64_t index,
-                             const InstanceFilter& is_selected,
+InstanceWait wait_for_change(const std::string& name, std::uint64_t index,
                              std::chrono::steady_clock::time_point deadline) {
-  InstanceWait wait;
-  wait.target = "/v1/stacks/" + escaped(stack);
-  wait.select = [index, is_selected](const ApiJson& response) {
-    return select_changed(response, index, is_selected);
-  };
-  wait.version = index;
-  wait.deadline = deadline;
-  wait.timeout_message = "--timeout expired; the change continues in the background";
+  InstanceWait wait{.stack = name.substr(0, name.find('.')),
+                    .deadline = deadline,
+                    .index = index,
+                    .checks_ports = true};
+  if (wait.stack != name) wait.is_selected = instances_of_service(name);
   return wait;
 }
 
@@ -72,17 +36,12 @@ FlagSpec force_flag() {
       {"force", "", "", "Stop a running service even if its replacement fits on no node"});
 }
 
-core::Result<void> add_force(const Flags& flags, ApiJson& body) {
-  TRY(const bool is_forced, flags.on("force"));
-  if (is_forced) body["force"] = true;
-  return {};
-}
-
-int show_with_survival(AdminCall& call, const ApiJson& response, const std::string& text) {
+int show_with_survival(AdminCall& call, const ApiJson& response,
+                       const std::optional<api::Survival>& survival, const std::string& text) {
   const int status = call.show(response, text);
-  if (!response.contains("survival")) return status;
+  if (!survival) return status;
   (void)std::fflush(stdout);
-  tell("{}\n", json_field::text(response["survival"], "text"));
+  tell("{}\n", survival->text);
   return status;
 }
 

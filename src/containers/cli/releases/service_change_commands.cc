@@ -9,32 +9,28 @@
 #include "base/core/encoding/number.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/releases/release_wait.h"
+#include "containers/model/api/operations.h"
 #include "containers/model/release/scale.h"
 
 namespace app {
 namespace {
-
-std::string stack_of_service(const std::string& id) {
-  return id.substr(0, id.find('.'));
-}
 
 AdminTask restart_service(AdminCall& call) {
   CO_TRY(const WaitOptions options, wait_options(call.flags));
   const auto deadline = options.deadline();
   const std::string& id = call.arguments.at(0);
   const std::string target = "/v1/services/" + escaped(id) + "/restart";
-  CO_TRY(const ApiJson response, co_await call.client.post(target, nullptr));
-  print_release_warnings(response);
+  CO_TRY(const auto response, co_await call.client.post<api::ServiceRestarted>(target));
+  print_release_warnings(response.warnings);
   if (!options.waits) co_return call.show(response, id + " is restarting\n");
-  InstanceWait wait = wait_for_change(stack_of_service(id), json_field::number(response, "since"),
-                                      instances_of_service(id), deadline);
+  InstanceWait wait = wait_for_change(id, response.since, deadline);
   CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
   co_return call.show(response, id + " is restarted\n");
 }
 
 struct ScaleArgument {
   std::string id;
-  std::uint64_t replicas = 0;
+  std::uint32_t replicas = 0;
 };
 
 core::Result<std::vector<ScaleArgument>> parse_scale_arguments(
@@ -44,7 +40,7 @@ core::Result<std::vector<ScaleArgument>> parse_scale_arguments(
   for (const std::string& word : words) {
     const std::size_t equals = word.find('=');
     const std::string id = word.substr(0, equals);
-    const auto replicas = core::parse_number<std::uint64_t>(
+    const auto replicas = core::parse_number<std::uint32_t>(
         equals == std::string::npos ? std::string() : word.substr(equals + 1));
     if (id.empty() || !replicas || *replicas > container::kMaxScaledReplicas) {
       return core::fail(
@@ -60,27 +56,21 @@ core::Result<std::vector<ScaleArgument>> parse_scale_arguments(
   return arguments;
 }
 
-ports::Task<core::Result<ApiJson>> request_scale(AdminClient& client, const ScaleArgument& argument,
-                                                 bool is_dry) {
-  return client.post("/v1/services/" + escaped(argument.id) + "/scale",
-                     ApiJson{{"replicas", argument.replicas}, {"dry_run", is_dry}});
+auto request_scale(AdminClient& client, const ScaleArgument& argument, bool is_dry) {
+  return client.post<api::ServiceScaled>(
+      "/v1/services/" + escaped(argument.id) + "/scale",
+      api::Scale{.replicas = argument.replicas, .dry_run = is_dry});
 }
 
 /// Waits until the service's instances are up and its surplus containers have stopped.
-ports::Task<core::Result<void>> await_scale(AdminClient& client, ApiJson scaled,
+ports::Task<core::Result<void>> await_scale(AdminClient& client, const api::ServiceScaled& scaled,
                                             std::chrono::steady_clock::time_point deadline) {
-  const std::string id = scaled.value("id", "");
-  const std::uint64_t version = scaled.value("version", std::uint64_t{0});
-  const InstanceFilter is_of_service = instances_of_service(id);
-  InstanceWait wait = wait_for_change(stack_of_service(id), version, is_of_service, deadline);
-  const auto up = co_await await_up(client, std::move(wait));
-  if (!up) co_return tl::unexpected(up.error());
-  const std::uint64_t replicas = scaled.value("replicas", std::uint64_t{0});
-  const InstanceFilter is_surplus = [is_of_service, replicas](const std::string& instance) {
+  InstanceWait wait = wait_for_change(scaled.id, scaled.version, deadline);
+  CO_TRY_VOID(co_await await_up(client, wait));
+  wait.is_selected = [&scaled, is_of_service = wait.is_selected](const std::string& instance) {
     const auto slot = core::parse_number<std::uint64_t>(instance.substr(instance.rfind('.') + 1));
-    return is_of_service(instance) && slot && *slot > replicas;
+    return is_of_service(instance) && slot && *slot > scaled.replicas;
   };
-  wait = wait_for_change(stack_of_service(id), version, is_surplus, deadline);
   co_return co_await await_stopped(client, std::move(wait));
 }
 
@@ -92,7 +82,8 @@ AdminTask scale_services(AdminCall& call) {
   for (std::size_t i = 1; i < arguments.size(); ++i) {
     CO_TRY_VOID(co_await request_scale(call.client, arguments[i], true));
   }
-  ApiJson services = ApiJson::array();
+  std::vector<api::ServiceScaled> services;
+  ApiJson responses = ApiJson::array();
   std::string done;
   for (const ScaleArgument& argument : arguments) {
     const auto scaled = co_await request_scale(call.client, argument, false);
@@ -100,14 +91,15 @@ AdminTask scale_services(AdminCall& call) {
       tell("{}", done);
       co_return tl::unexpected(scaled.error());
     }
-    print_release_warnings(*scaled);
+    print_release_warnings(scaled->warnings);
+    responses.push_back(scaled->json);
     services.push_back(*scaled);
     done += fmt::format("{} is scaled to {}\n", argument.id, argument.replicas);
   }
   for (std::size_t i = 0; i < services.size() && options.waits; ++i) {
     CO_TRY_VOID(co_await await_scale(call.client, services[i], deadline));
   }
-  const ApiJson result{{"services", services}};
+  const ApiJson result{{"services", responses}};
   co_return call.show(result, done);
 }
 

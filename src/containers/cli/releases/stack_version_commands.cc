@@ -17,38 +17,37 @@ namespace app {
 namespace {
 
 /// `deploy`, `automatic rollback to 12`.
-std::string version_cause_text(const ApiJson& version) {
-  std::string text = version.value("cause", "");
-  if (text == "automatic_rollback") text = "automatic rollback";
-  if (version["restores"].is_number()) text += " to " + version["restores"].dump();
+std::string version_cause_text(const api::StackVersion& version) {
+  std::string text =
+      version.cause == "automatic_rollback" ? "automatic rollback" : version.cause.text;
+  if (version.restores) text += fmt::format(" to {}", *version.restores);
   return text;
 }
 
-std::string history_table(const ApiJson& history) {
+std::string history_table(const Reply<api::StackHistory>& history) {
   ApiJson rows = ApiJson::array();
-  for (const ApiJson& version : history["versions"]) {
-    const auto changes = version["changes"].get<std::vector<std::string>>();
-    ApiJson row = version;
+  for (const api::StackVersion& version : history.versions) {
+    ApiJson row = core::json_of(version);
     row["cause"] = version_cause_text(version);
-    row["changes"] = changes.empty() ? "-" : fmt::format("{}", fmt::join(changes, "; "));
+    row["changes"] =
+        version.changes.empty() ? "-" : fmt::format("{}", fmt::join(version.changes, "; "));
     rows.push_back(std::move(row));
   }
   return table_of(rows, {"version", "current", "deployed_at", "cause", "changes"});
 }
 
 /// Requests the rollback, and repeats the request while nodes are pulling its images.
-ports::Task<core::Result<ApiJson>> submit_rollback(AdminClient& client,
-                                                   std::chrono::steady_clock::time_point deadline,
-                                                   std::string stack, ApiJson body) {
+ports::Task<core::Result<Reply<api::RollbackResult>>> submit_rollback(
+    AdminClient& client, std::chrono::steady_clock::time_point deadline, std::string stack,
+    api::Rollback body) {
   const std::string target = "/v1/stacks/" + escaped(stack) + "/rollback";
   std::set<std::string> printed;
-  body["pull_wait"] = "1s";  // Short, so that progress is printed early.
+  body.pull_wait = "1s";  // Short, so that progress is printed early.
   for (;;) {
-    CO_TRY(ApiJson response, co_await client.post(target, body));
-    if (!response.contains("pulling")) co_return response;
-    for (const ApiJson& pull : response["pulling"]) {
-      const std::string line =
-          fmt::format("node {} is pulling {}\n", pull.value("node", ""), pull.value("image", ""));
+    CO_TRY(auto response, co_await client.post<api::RollbackResult>(target, body));
+    if (response.deploy.pulling.empty()) co_return response;
+    for (const api::Pull& pull : response.deploy.pulling) {
+      const std::string line = fmt::format("node {} is pulling {}\n", pull.node, pull.image);
       if (printed.insert(line).second) tell("{}", line);
     }
     if (std::chrono::steady_clock::now() >= deadline) {
@@ -56,8 +55,8 @@ ports::Task<core::Result<ApiJson>> submit_rollback(AdminClient& client,
                            "--timeout expired while images were still being pulled; the stack was "
                            "not changed, so repeat the rollback");
     }
-    body["version"] = response["restores"];
-    body["pull_wait"] = "5s";
+    body.version = response.restores;
+    body.pull_wait = "5s";
   }
 }
 
@@ -65,42 +64,40 @@ AdminTask roll_back_stack(AdminCall& call) {
   CO_TRY(const WaitOptions options, wait_options(call.flags));
   const auto deadline = options.deadline();
   const std::string& stack = call.arguments.at(0);
-  ApiJson body = volume_choice_fields(call.flags);
+  api::Rollback body{.choices = volume_choices(call.flags)};
   if (const std::string& text = call.arguments.at(1); !text.empty()) {
-    const auto version = core::parse_number<std::uint64_t>(text);
-    if (!version) {
+    body.version = core::parse_number<std::uint64_t>(text);
+    if (!body.version) {
       co_return complain(call.command,
                          fmt::format("invalid version '{}': use a number from `clouduler stack "
                                      "history {}`",
                                      text, stack),
                          kUsage);
     }
-    body["version"] = *version;
   }
-  CO_TRY_VOID(add_force(call.flags, body));
-  CO_TRY(const bool is_dry_run, call.flags.on("dry-run"));
-  if (is_dry_run) body["dry_run"] = true;
-  CO_TRY(const ApiJson response,
-         co_await submit_rollback(call.client, deadline, stack, std::move(body)));
-  print_release_warnings(response);
-  if (is_dry_run) co_return show_with_survival(call, response, dry_run_text(response));
-  print_volume_changes(response);
+  CO_TRY(body.force, call.flags.on("force"));
+  CO_TRY(body.dry_run, call.flags.on("dry-run"));
+  CO_TRY(const auto response, co_await submit_rollback(call.client, deadline, stack, body));
+  const api::DeployResult& result = response.deploy;
+  print_release_warnings(result.warnings);
+  if (body.dry_run)
+    co_return show_with_survival(call, response.json, result.forecast.survival,
+                                 dry_run_text(result));
+  print_volume_changes(result.outcomes);
   if (options.waits) {
-    const InstanceFilter all = [](const std::string&) { return true; };
-    InstanceWait wait =
-        wait_for_change(stack, json_field::number(response, "version"), all, deadline);
-    wait.is_release = true;
+    InstanceWait wait = wait_for_change(stack, result.version.value_or(0), deadline);
+    wait.version = wait.index;
     CO_TRY_VOID(co_await await_up(call.client, std::move(wait)));
   }
   co_return show_with_survival(
-      call, response,
+      call, response.json, result.forecast.survival,
       fmt::format("{} is {} back to version {}\n", stack, options.waits ? "rolled" : "rolling",
-                  json_field::number(response, "restores")));
+                  response.restores));
 }
 
-int show_stack_history(const Invocation& invocation) {
-  const std::string target = "/v1/stacks/" + escaped(invocation.arguments.at(0)) + "/history";
-  return show_response(invocation, kContainerApi, {.target = target}, history_table);
+AdminTask show_stack_history(AdminCall& call) {
+  return get_and_show(call, "/v1/stacks/" + escaped(call.arguments.at(0)) + "/history",
+                      history_table);
 }
 
 }  // namespace
@@ -113,7 +110,7 @@ CommandSpec stack_history_command() {
           .examples =
               "  # List the versions of the stack named shop, newest first\n"
               "  clouduler stack history shop\n",
-          .run = show_stack_history};
+          .run = calls(kContainerApi, show_stack_history)};
 }
 
 CommandSpec stack_rollback_command() {

@@ -12,19 +12,19 @@ namespace {
 
 struct VolumeChoiceFlag {
   const char* flag;
-  const char* field;
+  api::Defaulted<api::Strings> api::VolumeChoices::*field;
   const char* value;
   const char* help;
 };
 
 constexpr std::array<VolumeChoiceFlag, 3> kVolumeChoiceFlags{{
-    {"new-volume", "new_volumes", "VOLUME",
+    {"new-volume", &api::VolumeChoices::new_volumes, "VOLUME",
      "Start with an empty volume, or with the source of a bind such as ./data; the old data is "
      "kept until `volume rm`"},
-    {"adopt-volume", "adopt_volumes", "VOLUME[=PLACE]",
+    {"adopt-volume", &api::VolumeChoices::adopt_volumes, "VOLUME[=PLACE]",
      "Use existing data that the command refused to choose; PLACE is a node, drive:DRIVE, or the "
      "service that takes over an anonymous volume"},
-    {"allow-foreign-writers", "allow_foreign_writers", "VOLUME",
+    {"allow-foreign-writers", &api::VolumeChoices::allow_foreign_writers, "VOLUME",
      "Start although a container that the cluster does not manage writes to the volume"},
 }};
 
@@ -40,26 +40,25 @@ std::vector<FlagSpec> with_volume_choices(std::vector<FlagSpec> flags) {
   return flags;
 }
 
-ApiJson volume_choice_fields(const Flags& flags) {
-  ApiJson fields = ApiJson::object();
-  for (const VolumeChoiceFlag& one : kVolumeChoiceFlags) {
-    if (flags.is_set(one.flag)) fields[one.field] = flags.list(one.flag);
-  }
-  return fields;
+api::VolumeChoices volume_choices(const Flags& flags) {
+  api::VolumeChoices choices;
+  for (const VolumeChoiceFlag& one : kVolumeChoiceFlags) choices.*one.field = flags.list(one.flag);
+  return choices;
 }
 
-std::string volume_plan_text(const ApiJson& response) {
+std::string volume_plan_text(const std::optional<api::VolumeOutcomes>& outcomes) {
+  if (!outcomes) return "";
   std::string text;
-  for (const ApiJson& volume : response.value("volumes", ApiJson::array())) {
-    const std::string path = volume.value("source", volume.value("target", ""));
-    text += fmt::format("volume {}{}: {}\n", volume.value("name", ""),
-                        path.empty() ? "" : " (" + path + ")", volume.value("text", ""));
+  for (const api::VolumeOutcome& volume : outcomes->volumes) {
+    const std::string& path = volume.source.empty() ? volume.target : volume.source;
+    text += fmt::format("volume {}{}: {}\n", volume.name, path.empty() ? "" : " (" + path + ")",
+                        volume.text);
   }
   return text;
 }
 
-void print_volume_changes(const ApiJson& response) {
-  if (response.value("volumes_changed", false)) tell("{}", volume_plan_text(response));
+void print_volume_changes(const std::optional<api::VolumeOutcomes>& outcomes) {
+  if (outcomes && outcomes->volumes_changed) tell("{}", volume_plan_text(outcomes));
 }
 
 }  // namespace app

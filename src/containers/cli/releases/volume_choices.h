@@ -1,22 +1,23 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/cli/client/admin_call.h"
+#include "containers/model/api/deploys.h"
 
 namespace app {
 
 /// Adds --new-volume, --adopt-volume and --allow-foreign-writers.
 std::vector<FlagSpec> with_volume_choices(std::vector<FlagSpec> flags);
 
-/// The request fields for those of the flags that were given.
-ApiJson volume_choice_fields(const Flags& flags);
+api::VolumeChoices volume_choices(const Flags& flags);
 
-/// One line for each entry of the response's `volumes`.
-std::string volume_plan_text(const ApiJson& response);
+/// One line for each entry of `volumes`.
+std::string volume_plan_text(const std::optional<api::VolumeOutcomes>& outcomes);
 
 /// Prints those lines on stderr if the request changes a volume.
-void print_volume_changes(const ApiJson& response);
+void print_volume_changes(const std::optional<api::VolumeOutcomes>& outcomes);
 
 }  // namespace app

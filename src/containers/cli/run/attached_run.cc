@@ -13,6 +13,7 @@
 #include "base/cli/tell.h"
 #include "base/ports/concurrency.h"
 #include "containers/cli/await_instances.h"
+#include "containers/model/api/operations.h"
 #include "containers/model/logs/log_record.h"
 
 namespace app {
@@ -34,21 +35,20 @@ std::string run_time_now() {
   return container::log_time_text(std::chrono::nanoseconds(now).count());
 }
 
-int run_exit_code(const ApiJson& instance) {
-  const ApiJson code = instance.value("exit_code", ApiJson());
-  const int status = code.is_number_integer() ? code.get<int>() : kRunFailed;
-  return status == 0 && json_field::text(instance, "state") != "completed" ? kRunFailed : status;
+int run_exit_code(const api::Instance& instance) {
+  const auto status = static_cast<int>(instance.exit_code.value_or(kRunFailed));
+  return status == 0 && instance.state != "completed" ? kRunFailed : status;
 }
 
 }  // namespace
 
 AttachedRun::AttachedRun(const ports::asio::any_io_executor& executor, AdminOptions wish,
-                         const ApiJson& started, const container::ExecOptions& options)
+                         const api::OneOffStarted& started, const container::ExecOptions& options)
     : executor_(executor),
       wish_(std::move(wish)),
-      id_(json_field::text(started, "id")),
-      stack_(json_field::text(started, "stack")),
-      attaches_(json_field::flag(started, "awaits_client")),
+      id_(started.id),
+      stack_(started.stack),
+      attaches_(started.awaits_client),
       size_(options.size),
       client_(http_channel(executor, wish_.nodes), wish_.api.name),
       streams_(executor, options, {SIGHUP, SIGQUIT}),
@@ -61,10 +61,10 @@ void AttachedRun::interrupt(int signal) {
   changed_.notify_all();
 }
 
-Task<Result<ApiJson>> AttachedRun::await_state(Until until) {
+Task<Result<api::Instance>> AttachedRun::await_state(Until until) {
   const std::string target = "/v1/instances/" + escaped(id_);
   for (int failures = 0; signal_ == 0;) {
-    auto instance = co_await client_.get(target);
+    auto instance = co_await client_.get<api::Instance>(target);
     if (!instance) {
       if (instance.error().code == Errc::not_found || ++failures > kMaxRunRetries) {
         co_return instance;
@@ -73,23 +73,23 @@ Task<Result<ApiJson>> AttachedRun::await_state(Until until) {
       continue;
     }
     failures = 0;
-    const std::string state = json_field::text(*instance, "state");
+    const std::string& state = instance->state;
     if (state == "completed" || state == "failed") co_return instance;
     if (until != Until::ended && (state == "running" || state == "starting")) co_return instance;
-    const std::string why = json_field::text(*instance, "why");
-    if (until != Until::ended && instance->value("unschedulable", false)) {
+    const std::string why = instance->why.value_or("");
+    if (until != Until::ended && instance->unschedulable) {
       co_return core::fail(Errc::conflict, "cannot start the run: " + why);
     }
     // Only the node knows whether a retry starts the command, so the node ends a run that fails.
     const bool is_delayed = !why.empty() && (state == "waiting" || state == "preparing");
     if (is_delayed && why != last_why_) tell("the run has not started yet: {}\n", why);
     last_why_ = why;
-    if (until == Until::created && !json_field::text(*instance, "container").empty()) {
+    if (until == Until::created && instance->container) {
       co_return instance;
     }
     co_await pause_for(kRunPollPause);
   }
-  co_return ApiJson();
+  co_return api::Instance{};
 }
 
 Task<void> AttachedRun::write(int descriptor, std::string bytes) {
@@ -127,12 +127,12 @@ Task<void> AttachedRun::receive_session() {
 
 Task<Result<void>> AttachedRun::copy_session() {
   const std::string target = fmt::format("/v1/instances/{}/attach", escaped(id_));
-  const std::string body = ApiJson{{"rows", size_.rows}, {"columns", size_.columns}}.dump();
+  const std::string body = core::json_of(api::TerminalSize{size_.rows, size_.columns}).dump();
   loss_ = "the command started without this connection";
   // The node ends a run to which no client attaches, which limits the attempts.
   for (bool is_first = true;; is_first = false) {
-    CO_TRY(const ApiJson instance, co_await await_state(Until::created));
-    const std::string state = signal_ == 0 ? json_field::text(instance, "state") : "";
+    CO_TRY(const api::Instance instance, co_await await_state(Until::created));
+    const std::string state = signal_ == 0 ? instance.state : "";
     keeps_log_ = state != "preparing" && state != "waiting";
     if (keeps_log_) co_return Result<void>();
     const auto opened = co_await streams_.connection().open(wish_.nodes, target, body);
@@ -155,16 +155,16 @@ Task<Result<void>> AttachedRun::copy_session() {
   co_return Result<void>();
 }
 
-bool AttachedRun::print_entries(const std::vector<LogEntry>& entries) {
-  for (const LogEntry& entry : entries) {
+bool AttachedRun::print_entries(const std::vector<api::LogRecord>& entries) {
+  for (const api::LogRecord& entry : entries) {
     if (entry.stream == "notice" || ++received_ <= printed_) continue;
     printed_ = received_;
     if (entry.text.find(kReplacementCharacter) != std::string::npos) {
       loss_ = "it was read from the container's log, which replaces bytes that are not UTF-8";
     }
-    std::string text = entry.is_partial ? entry.text : entry.text + "\n";
+    std::string text = entry.partial ? entry.text : entry.text + "\n";
     if (wish_.json) {
-      const ApiJson json{{"time", entry.time}, {"stream", entry.stream}, {"text", text}};
+      const ApiJson json{{"time", entry.time}, {"stream", entry.stream.text}, {"text", text}};
       text = json.dump(-1, ' ', false, ApiJson::error_handler_t::replace) + "\n";
     } else if (entry.stream == "stderr") {
       tell_raw(text);
@@ -179,7 +179,7 @@ Task<Result<void>> AttachedRun::copy_log() {
   CO_TRY_VOID(co_await await_state(Until::started));
   const std::string target =
       fmt::format("/v1/instances/{}/logs?format=ndjson&follow=1&until_done=1", escaped(id_));
-  const LogReader::Consumer consume = [this](const std::vector<LogEntry>& entries) {
+  const LogReader::Consumer consume = [this](const std::vector<api::LogRecord>& entries) {
     return print_entries(entries);
   };
   for (int failures = 0; signal_ == 0; ++failures) {
@@ -193,7 +193,7 @@ Task<Result<void>> AttachedRun::copy_log() {
   co_return Result<void>();
 }
 
-Task<Result<ApiJson>> AttachedRun::await_result() {
+Task<Result<api::Instance>> AttachedRun::await_result() {
   auto copying = attaches_ ? copy_session() : copy_log();
   CO_TRY_VOID(co_await std::move(copying));
   co_return co_await await_state(Until::ended);
@@ -201,24 +201,23 @@ Task<Result<ApiJson>> AttachedRun::await_result() {
 
 Task<void> AttachedRun::remove_stack() {
   const std::string target = "/v1/stacks/" + escaped(stack_);
-  const auto removed = co_await client_.change(core::HttpMethod::remove, target, ApiJson());
+  const auto removed = co_await client_.remove<api::StackRemoved>(target);
   if (!removed && removed.error().code != Errc::not_found) {
     tell("warning: cannot remove the run: {}; run `clouduler stack rm {}`\n",
          removed.error().context, stack_);
     co_return;
   }
   // The caller may start the service next, so the container has to be gone.
-  InstanceWait wait;
-  wait.target = "/v1/instances?stack=" + escaped(stack_);
-  wait.select = [](const ApiJson& response) { return Result<ApiJson>(response); };
-  wait.deadline = std::chrono::steady_clock::now() + kRunStopTimeout;
-  wait.timeout_message = "timeout while stopping the run";
+  InstanceWait wait{.stack = stack_,
+                    .deadline = std::chrono::steady_clock::now() + kRunStopTimeout,
+                    .timeout_message = "timeout while stopping the run",
+                    .is_removed = true};
   const auto stopped = co_await await_stopped(client_, std::move(wait));
   if (!stopped) tell("warning: {}\n", stopped.error().context);
 }
 
 Task<core::Error> AttachedRun::follow() {
-  Result<ApiJson> result = co_await await_result();
+  Result<api::Instance> result = co_await await_result();
   if (refused_upgrade_ && signal_ == 0) {
     co_await remove_stack();
     if (signal_ == 0) co_return *refused_upgrade_;
@@ -227,7 +226,7 @@ Task<core::Error> AttachedRun::follow() {
   streams_.leave(status);
 }
 
-Task<int> AttachedRun::conclude(Result<ApiJson> result) {
+Task<int> AttachedRun::conclude(Result<api::Instance> result) {
   if (signal_ != 0) {
     tell("stopping {}\n", id_);
     co_await remove_stack();
@@ -250,7 +249,7 @@ Task<int> AttachedRun::conclude(Result<ApiJson> result) {
     co_return kRunFailed;
   }
   int status = run_exit_code(*result);
-  const std::string why = json_field::text(*result, "why");
+  const std::string why = result->why.value_or("");
   if (status == kRunFailed && !why.empty()) complain(wish_.command, why, status);
   const bool is_incomplete = !loss_.empty() && status != kRunFailed;
   if (is_incomplete) {

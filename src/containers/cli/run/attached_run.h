@@ -9,6 +9,8 @@
 #include "containers/cli/exec/exec_streams.h"
 #include "containers/cli/logs/log_reader.h"
 #include "containers/cli/run/run_output.h"
+#include "containers/model/api/operations.h"
+#include "containers/model/api/stacks.h"
 
 namespace app {
 
@@ -21,7 +23,7 @@ class AttachedRun {
  public:
   /// `started` is the response that created the run. `options` are those of stdin and the terminal.
   AttachedRun(const ports::asio::any_io_executor& executor, AdminOptions wish,
-              const ApiJson& started, const container::ExecOptions& options);
+              const api::OneOffStarted& started, const container::ExecOptions& options);
 
   /// Ends the process with the exit status. It returns only if a proxy does not pass on the
   /// upgrade of the connection. The run has then been removed, and its command has not started.
@@ -34,9 +36,9 @@ class AttachedRun {
   enum class Until : std::uint8_t { created, started, ended };
 
   /// Returns the instance, or null after an interruption. conflict: the run cannot start.
-  ports::Task<core::Result<ApiJson>> await_state(Until until);
-  ports::Task<core::Result<ApiJson>> await_result();
-  ports::Task<int> conclude(core::Result<ApiJson> result);
+  ports::Task<core::Result<api::Instance>> await_state(Until until);
+  ports::Task<core::Result<api::Instance>> await_result();
+  ports::Task<int> conclude(core::Result<api::Instance> result);
   ports::Task<void> remove_stack();
 
   /// Succeeds without a session if the run has started or ended otherwise.
@@ -47,7 +49,7 @@ class AttachedRun {
 
   /// For a cluster or a proxy that does not support attaching.
   ports::Task<core::Result<void>> copy_log();
-  bool print_entries(const std::vector<LogEntry>& entries);
+  bool print_entries(const std::vector<api::LogRecord>& entries);
 
   ports::asio::any_io_executor executor_;
   const AdminOptions wish_;

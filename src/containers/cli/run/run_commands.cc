@@ -18,43 +18,42 @@ namespace {
 
 constexpr const char* kRunCommand = "service run";
 
-core::Result<ApiJson> run_request_body(const AdminCall& call) {
+core::Result<api::OneOffRun> run_request_body(const AdminCall& call) {
   const Flags& flags = call.flags;
-  ApiJson body = ApiJson::object();
+  api::OneOffRun body;
   const std::vector<std::string> command(call.arguments.begin() + 1, call.arguments.end());
-  if (!command.empty()) body["command"] = command;
+  if (!command.empty()) body.command = command;
   if (flags.is_set("entrypoint")) {
-    body["entrypoint"] = ApiJson::array();
-    if (!flags.text("entrypoint").empty()) body["entrypoint"].push_back(flags.text("entrypoint"));
+    body.entrypoint.emplace();
+    if (!flags.text("entrypoint").empty()) body.entrypoint->push_back(flags.text("entrypoint"));
   }
-  for (const char* name : {"user", "workdir"}) {
-    if (flags.is_typed(name)) body[name] = flags.text(name);
-  }
+  if (flags.is_typed("user")) body.user = flags.text("user");
+  if (flags.is_typed("workdir")) body.workdir = flags.text("workdir");
   for (const std::string& variable : flags.list("env")) {
     const std::size_t equals = variable.find('=');
     if (equals != std::string::npos) {
-      body["environment"][variable.substr(0, equals)] = variable.substr(equals + 1);
+      body.environment[variable.substr(0, equals)] = variable.substr(equals + 1);
     } else if (const auto value = process_variable(variable)) {
-      body["environment"][variable] = *value;
+      body.environment[variable] = *value;
     }
   }
-  TRY(const bool allows_second_writer, flags.on("allow-second-writer"));
-  if (allows_second_writer) body["allow_second_writer"] = true;
-  if (!is_valid_utf8(body)) {
+  TRY(body.allow_second_writer, flags.on("allow-second-writer"));
+  if (!is_valid_utf8(core::json_of(body))) {
     return core::fail(core::Errc::invalid, "the command and its options must be valid UTF-8");
   }
   return body;
 }
 
-ports::Task<core::Result<ApiJson>> create_run(AdminCall& call, ApiJson body) {
-  body["key"] = fmt::format("{:08x}", std::random_device()());
+ports::Task<core::Result<Reply<api::OneOffStarted>>> create_run(AdminCall& call,
+                                                                api::OneOffRun body) {
+  body.key = fmt::format("{:08x}", std::random_device()());
   const std::string target = fmt::format("/v1/services/{}/run", escaped(call.arguments.at(0)));
-  auto started = co_await call.client.post(target, body);
+  auto started = co_await call.client.post<api::OneOffStarted>(target, body);
   const bool may_be_old_node = !started && started.error().code == core::Errc::invalid &&
-                               body.contains("output") && !body.contains("stdin");
+                               body.output && !body.stdin_ && !body.tty;
   if (!may_be_old_node) co_return started;
-  body.erase("output");
-  started = co_await call.client.post(target, body);
+  body.output.reset();
+  started = co_await call.client.post<api::OneOffStarted>(target, body);
   if (started) {
     tell(
         "warning: the node runs an earlier release, so output is missing if the service's log "
@@ -64,11 +63,11 @@ ports::Task<core::Result<ApiJson>> create_run(AdminCall& call, ApiJson body) {
 }
 
 /// Returns only if the run was refused, or if the client could not attach to it.
-ports::Task<core::Result<core::Error>> create_and_follow(AdminCall& call, ApiJson body,
+ports::Task<core::Result<core::Error>> create_and_follow(AdminCall& call, api::OneOffRun body,
                                                          container::ExecOptions options) {
   // A signal that arrives during the request stays queued, and then stops the run.
   const auto signals = std::make_shared<ports::asio::signal_set>(call.executor, SIGINT, SIGTERM);
-  CO_TRY(const ApiJson started, co_await create_run(call, std::move(body)));
+  CO_TRY(const auto started, co_await create_run(call, std::move(body)));
   const auto run = std::make_shared<AttachedRun>(call.executor, call, started, options);
   signals->async_wait([run, signals](const boost::system::error_code& error, int signal) {
     if (error) return;
@@ -82,7 +81,7 @@ ports::Task<core::Result<core::Error>> create_and_follow(AdminCall& call, ApiJso
 
 AdminTask run_one_off(AdminCall& call, container::ExecOptions options) {
   CO_TRY(const bool waits, should_wait(call.flags));
-  CO_TRY(ApiJson body, run_request_body(call));
+  CO_TRY(api::OneOffRun body, run_request_body(call));
   const bool needs_session = options.has_stdin || options.has_terminal;
   if (!waits && needs_session) {
     co_return call.flags.refuse(options.has_stdin ? "interactive" : "tty",
@@ -91,20 +90,18 @@ AdminTask run_one_off(AdminCall& call, container::ExecOptions options) {
   if (!waits) {
     const auto started = co_await create_run(call, std::move(body));
     if (!started) co_return complain(call.command, started.error().context, kRunFailed);
-    co_return call.show(*started, started->value("id", "") + "\n");
+    co_return call.show(*started, started->id + "\n");
   }
   if (!options.has_stdin && has_redirected_input()) {
     tell("warning: the command does not get this stdin; to send it, add -i\n");
   }
-  body["output"] = "attach";
-  if (needs_session) {
-    body["stdin"] = options.has_stdin;
-    body["tty"] = options.has_terminal;
-  }
+  body.output = "attach";
+  body.stdin_ = options.has_stdin;
+  body.tty = options.has_terminal;
   auto refusal = co_await create_and_follow(call, body, options);
   if (refusal && !needs_session) {
     tell("warning: {}; reading the container's log instead\n", refusal->context);
-    body["output"] = "log";
+    body.output = "log";
     refusal = co_await create_and_follow(call, body, options);
   }
   co_return complain(call.command, refusal ? refusal->context : refusal.error().context,

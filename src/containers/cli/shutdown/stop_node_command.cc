@@ -93,16 +93,21 @@ class NodeShutdown {
     co_await finish(steps);
   }
 
-  ports::Task<core::Result<void>> close_mount(std::string drive, adapters::DriveRequest request) {
+  ports::Task<core::Result<void>> close_mount(std::string drive, std::string record) {
+    using adapters::DriveOperations;
+    const auto mount = adapters::read_run_record<adapters::CephMountRecord>(record);
+    auto timeout = adapters::drive_timeout(mount ? mount->path : "", kShutdownFlushTimeout);
     adapters::DriveWorker closer(executor_, timers_);
-    const auto closed = co_await closer.call(request, kShutdownFlushTimeout);
+    auto closing = closer.call(DriveOperations::request<adapters::close_ceph>(record), timeout);
+    const auto closed = co_await std::move(closing);
     if (closed) {
       tell("drive {} is unmounted\n", drive);
       co_return core::Result<void>();
     }
     closer.abandon();
-    request.operation = adapters::DriveOperation::unmount;
-    const auto forced = co_await closer.call(request, kForcedUnmountTimeout);
+    timeout.after = kForcedUnmountTimeout;
+    auto forcing = closer.call(DriveOperations::request<adapters::unmount_ceph>(record), timeout);
+    const auto forced = co_await std::move(forcing);
     co_return core::fail(
         core::Errc::unknown,
         fmt::format(
@@ -116,11 +121,7 @@ class NodeShutdown {
     for (const std::string& name : adapters::list_directory(drives).value_or(container::Words())) {
       const std::filesystem::path file = drives / name;
       if (file.extension() != ".ceph") continue;
-      const auto mount = adapters::read_run_record<adapters::CephMountRecord>(file);
-      const adapters::DriveRequest request{.operation = adapters::DriveOperation::close_mount,
-                                           .root = mount ? mount->path : "",
-                                           .record = file};
-      steps.start("cannot flush drive " + file.stem().string(), close_mount(file.stem(), request));
+      steps.start("cannot flush drive " + file.stem().string(), close_mount(file.stem(), file));
     }
     co_await finish(steps);
   }

@@ -12,15 +12,13 @@ namespace app {
 namespace {
 
 /// Adds the columns `cpu`, `memory` and `limit`.
-ApiJson with_usage_cells(ApiJson rows) {
-  for (ApiJson& row : rows) {
-    const ApiJson percent = row["cpu_percent"];
-    if (percent.is_number()) row["cpu"] = fmt::format("{:.1f}%", percent.get<double>());
-    row["memory"] = size_cell(row["memory_bytes"]);
-    row["limit"] = size_cell(row["memory_limit_bytes"]);
-    if (row["cpus"].is_number()) row["cpus"] = fmt::format("{:g}", row["cpus"].get<double>());
-  }
-  return rows;
+template <class Stats>
+ApiJson usage_row(const Stats& stats) {
+  ApiJson row = core::json_of(stats);
+  if (stats.use.cpu_percent) row["cpu"] = fmt::format("{:.1f}%", *stats.use.cpu_percent);
+  row["memory"] = size_cell(core::json_of(stats.use.memory_bytes));
+  row["limit"] = size_cell(core::json_of(stats.memory_limit_bytes));
+  return row;
 }
 
 std::string indented_output(std::string_view output) {
@@ -39,28 +37,29 @@ ApiJson size_cell(const ApiJson& bytes) {
   return core::size_text(bytes.get<std::uint64_t>(), core::SizeStyle::column);
 }
 
-std::string stack_stats_table(const ApiJson& response) {
-  return table_of(with_usage_cells(response["instances"]),
-                  {"id", "node", "cpu", "memory", "limit", "restarts"}) +
-         warnings_text(response);
+std::string stack_stats_table(const Reply<api::StackStats>& stats) {
+  ApiJson rows = ApiJson::array();
+  for (const api::InstanceStats& instance : stats.instances) rows.push_back(usage_row(instance));
+  return table_of(rows, {"id", "node", "cpu", "memory", "limit", "restarts"}) +
+         warnings_text(stats.warnings);
 }
 
-std::string node_stats_table(const ApiJson& response) {
-  return table_of(with_usage_cells(response["nodes"]),
-                  {"name", "cpus", "cpu", "memory", "limit", "containers", "restarts"}) +
-         warnings_text(response);
+std::string node_stats_table(const Reply<api::ClusterStats>& stats) {
+  ApiJson rows = ApiJson::array();
+  for (const api::NodeStats& node : stats.nodes) {
+    rows.emplace_back(usage_row(node))["cpus"] = fmt::format("{:g}", node.cpus);
+  }
+  return table_of(rows, {"name", "cpus", "cpu", "memory", "limit", "containers", "restarts"}) +
+         warnings_text(stats.warnings);
 }
 
-std::string health_text(const ApiJson& response) {
-  const std::string status = response.value("status", "none");
-  if (status == "none") return "the container has no health check\n";
-  std::string text = fmt::format("status: {}\nconsecutive failures: {}\n", status,
-                                 response.value("failing_streak", 0));
-  for (const ApiJson& check : response["checks"]) {
-    const ApiJson& started = check["started_at"];
-    text += fmt::format("\n{} exit status {}\n{}",
-                        started.is_string() ? started.get<std::string>() : "-",
-                        check.value("exit_code", 0), indented_output(check.value("output", "")));
+std::string health_text(const Reply<api::InstanceHealth>& health) {
+  if (health.status == "none") return "the container has no health check\n";
+  std::string text =
+      fmt::format("status: {}\nconsecutive failures: {}\n", health.status, health.failing_streak);
+  for (const api::HealthCheck& check : health.checks) {
+    text += fmt::format("\n{} exit status {}\n{}", check.started_at.value_or("-"), check.exit_code,
+                        indented_output(check.output));
   }
   return text;
 }

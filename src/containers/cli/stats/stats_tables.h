@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/cli/client/admin_call.h"
+#include "containers/model/api/monitoring.h"
 
 namespace app {
 
@@ -11,10 +12,10 @@ ApiJson size_cell(const ApiJson& bytes);
 
 // The responses of the stats routes as text.
 
-std::string stack_stats_table(const ApiJson& response);
-std::string node_stats_table(const ApiJson& response);
+std::string stack_stats_table(const Reply<api::StackStats>& stats);
+std::string node_stats_table(const Reply<api::ClusterStats>& stats);
 
 /// Control characters in a check's output appear as `\xNN`.
-std::string health_text(const ApiJson& response);
+std::string health_text(const Reply<api::InstanceHealth>& health);
 
 }  // namespace app

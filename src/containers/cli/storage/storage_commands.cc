@@ -16,37 +16,42 @@ namespace {
 
 constexpr std::chrono::seconds kStoragePollInterval(2);
 
-core::Result<ApiJson> disk_argument(const std::string& word) {
+core::Result<api::NodeDevice> disk_argument(const std::string& word) {
   const std::size_t equals = word.find('=');
   if (equals == 0 || equals == std::string::npos) {
     return core::fail(core::Errc::invalid,
                       fmt::format("'{}' must be NODE=DEVICE, such as a=/dev/sdb", word));
   }
-  return ApiJson{{"node", word.substr(0, equals)}, {"device", word.substr(equals + 1)}};
+  return api::NodeDevice{.node = word.substr(0, equals), .device = word.substr(equals + 1)};
 }
 
-core::Result<ApiJson> storage_request(const AdminCall& call, const std::string& change) {
-  ApiJson request = ApiJson::object();
+core::Result<ApiJson> storage_request(const AdminCall& call, const std::string& change,
+                                      const api::StorageConsent& consent) {
   if (change == "init" || change == "add") {
+    api::NewStorageDisks request{.disks = {}, .consent = consent};
     for (const std::string& word : call.arguments) {
-      TRY(request["disks"].emplace_back(), disk_argument(word));
+      TRY(request.disks.emplace_back(), disk_argument(word));
     }
-  } else if (change == "replace") {
-    TRY(request, disk_argument(call.arguments.at(0)));
-    request["old"] = call.flags.text("old");
-  } else if (change == "wipe") {
-    TRY(request, disk_argument(call.arguments.at(0)));
-    request["destroy_all_data"] = call.flags.text("destroy-all-data");
-  } else if (change == "remove" || (change == "restart" && !call.arguments.at(0).empty())) {
-    const std::string& word = call.arguments.front();
-    const std::size_t equals = change == "remove" ? word.find('=') : std::string::npos;
-    request["node"] = word.substr(0, equals);
-    if (equals != std::string::npos) request["disk"] = word.substr(equals + 1);
+    return core::json_of(request);
+  }
+  const std::string word = call.arguments.empty() ? "" : call.arguments.front();
+  if (change == "remove") {
+    const std::size_t equals = word.find('=');
     if (equals + 1 == word.size()) {
       return core::fail(core::Errc::invalid, fmt::format("'{}' must be NODE or NODE=DISK", word));
     }
+    api::StorageRemoval request{.node = word.substr(0, equals), .consent = consent};
+    if (equals != std::string::npos) request.disk = word.substr(equals + 1);
+    return core::json_of(request);
   }
-  return request;
+  if (change == "replace" || change == "wipe") {
+    TRY(const api::NodeDevice disk, disk_argument(word));
+    return change == "wipe"
+               ? core::json_of(api::StorageWipe{disk, call.flags.text("destroy-all-data"), consent})
+               : core::json_of(api::StorageReplacement{disk, call.flags.text("old"), consent});
+  }
+  return word.empty() ? core::json_of(api::PlainStorageChange{consent})
+                      : core::json_of(api::StorageRestart{word, consent});
 }
 
 /// A failed check has one problem per line, and an error message has only one line.
@@ -60,12 +65,13 @@ AdminTask follow_storage_work(AdminCall& call, WaitOptions wait) {
   const auto deadline = wait.deadline();
   std::set<std::string> shown;
   for (;;) {
-    const auto status = co_await call.client.get("/v1/storage");
-    if (!status && !may_pass(status.error())) co_return tl::unexpected(status.error());
-    if (status && json_field::list(*status, "pending").empty()) {
-      co_return call.show(*status, storage_status_text);
+    const auto storage = co_await get_storage(call.client);
+    if (!storage && !may_pass(storage.error())) co_return tl::unexpected(storage.error());
+    if (storage && (!storage->status || storage->status->pending.empty())) {
+      co_return call.show(*storage, storage_status_text(*storage));
     }
-    std::istringstream lines(status ? storage_work_text(*status) : status.error().context);
+    std::istringstream lines(storage ? storage_work_text(*storage->status)
+                                     : storage.error().context);
     for (std::string line; std::getline(lines, line);) {
       if (shown.insert(line).second) tell("{}\n", line);
     }
@@ -75,6 +81,11 @@ AdminTask follow_storage_work(AdminCall& call, WaitOptions wait) {
     }
     co_await pause_for(kStoragePollInterval);
   }
+}
+
+AdminTask show_storage_status(AdminCall& call) {
+  CO_TRY(const auto storage, co_await get_storage(call.client));
+  co_return call.show(storage, storage_status_text(storage));
 }
 
 /// These changes are done when the node responds.
@@ -93,17 +104,14 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
          is_immediate_change(change) ? WaitOptions() : wait_options(call.flags));
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
-  CO_TRY(ApiJson request, storage_request(call, change));
+  CO_TRY(ApiJson request, storage_request(call, change, {.dry_run = true}));
   const std::string target = "/v1/storage/" + change;
-  request["dry_run"] = true;
-  const auto planned = co_await call.client.post(target, request);
+  const auto planned = co_await call.client.post<api::StoragePlan>(target, request);
   if (!planned) co_return list_problems(planned.error());
   std::string plan;
-  for (const ApiJson& line : json_field::list(*planned, "plan")) {
-    plan += "  " + printable_line(line.get<std::string>()) + "\n";
-  }
+  for (const std::string& line : planned->plan) plan += "  " + printable_line(line) + "\n";
   const std::string text = (plan.empty() ? no_change_text(change) : "Clouduler will:\n" + plan) +
-                           warnings_text(*planned);
+                           warnings_text(planned->warnings);
   if (is_dry) co_return call.show(*planned, text);
   tell("{}", text);
   if (!plan.empty()) {
@@ -113,9 +121,8 @@ AdminTask run_storage_change(AdminCall& call, std::string change) {
                            "pass --yes to confirm the plan");
     }
     if (!*agrees) co_return core::fail(core::Errc::conflict, "cancelled; nothing was changed");
-    request["dry_run"] = false;
-    request["plan"] = json_field::list(*planned, "plan");
-    const auto applied = co_await call.client.post(target, request);
+    CO_TRY(request, storage_request(call, change, {.plan = planned->plan}));
+    const auto applied = co_await call.client.post<api::StoragePlan>(target, request);
     if (!applied) co_return list_problems(applied.error());
   }
   if (is_immediate_change(change))
@@ -266,7 +273,7 @@ std::vector<CommandSpec> storage_commands() {
            .flags = api_flags(),
            .examples = "  # Follow a rebuild\n"
                        "  clouduler storage status\n",
-           .run = shows(kContainerApi, {.target = "/v1/storage"}, storage_status_text)},
+           .run = calls(kContainerApi, show_storage_status)},
           storage_change(storage_add_command(), "10m"),
           storage_change(storage_remove_command(), "24h"),
           storage_change(storage_replace_command(), "24h"),

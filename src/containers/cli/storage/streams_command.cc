@@ -7,12 +7,18 @@
 #include <utility>
 
 #include "base/adapters/files/directory_lock.h"
+#include "base/adapters/files/file_start.h"
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "containers/cli/commands.h"
+#include "containers/cli/storage/storage_text.h"
 #include "containers/cli/storage/streams_directory.h"
 #include "containers/cli/storage/streams_image.h"
+#include "containers/model/api/cluster.h"
+#include "containers/model/api/network.h"
+#include "containers/model/api/stacks.h"
+#include "containers/model/api/volumes.h"
 #include "containers/model/stream_stack/stream_stack.h"
 
 namespace app {
@@ -21,6 +27,7 @@ namespace {
 namespace stream_stack = container::stream_stack;
 
 constexpr std::chrono::seconds kBucketRetryDelay(2);
+constexpr std::size_t kMaxCredentialsBytes = 64U << 10;
 constexpr std::uint64_t kMaxStreamReplicas = 100;  // Far more than the machines of one cluster.
 
 core::Result<stream_stack::Options> streams_options(const Invocation& invocation) {
@@ -32,7 +39,20 @@ core::Result<stream_stack::Options> streams_options(const Invocation& invocation
       .image = flags.text("image"),
       .postgres_image = flags.text("postgres-image"),
       .wal = flags.text("wal"),
-      .advertise = flags.list("advertise")};
+      .advertise = flags.list("advertise"),
+      .backup_to = flags.text("backup-to"),
+      .backup_every = flags.text("backup-every"),
+      .backup_retention = flags.text("backup-retention")};
+  if (flags.is_set("backup-credentials")) {
+    TRY(const auto text,
+        adapters::read_file_start(flags.text("backup-credentials"), kMaxCredentialsBytes));
+    options.backup_credentials = text.value_or("");
+    if (options.backup_credentials.empty() ||
+        options.backup_credentials.size() == kMaxCredentialsBytes) {
+      return flags.refuse("backup-credentials",
+                          "must be an AWS credentials file of less than 64 KiB");
+    }
+  }
   if (flags.is_set("replicas")) {
     TRY(options.replicas, flags.count("replicas", 0, kMaxStreamReplicas));
   }
@@ -41,56 +61,52 @@ core::Result<stream_stack::Options> streams_options(const Invocation& invocation
   return options;
 }
 
-void find_streams_database(const ApiJson& volumes, const std::string& path,
+void find_streams_database(const api::VolumeList& list, const std::string& path,
                            stream_stack::Cluster& cluster) {
   using stream_stack::Database;
-  for (const ApiJson& volume : json_field::list(volumes, "volumes")) {
-    const std::string phase = json_field::text(volume, "phase");
-    if (json_field::text(volume, "drive") != cluster.drive ||
-        json_field::text(volume, "path") != path || phase == "retired") {
-      continue;
-    }
-    cluster.database = phase == "missing" ? Database::missing : Database::present;
-    cluster.database_volume = json_field::text(volume, "name");
+  for (const api::Volume& volume : list.volumes) {
+    if (!volume.record) continue;
+    const api::VolumeRecord& record = *volume.record;
+    if (record.drive != cluster.drive || record.path != path || record.phase == "retired") continue;
+    cluster.database = record.phase == "missing" ? Database::missing : Database::present;
+    cluster.database_volume = volume.name;
   }
 }
 
 ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClient& client,
                                                                       std::string name) {
-  const auto storage = co_await client.get("/v1/storage");
+  const auto storage = co_await get_storage(client);
   if (!storage && storage.error().status != 404) co_return tl::unexpected(storage.error());
-  if (!storage || !json_field::flag(*storage, "configured")) {
+  if (!storage || !storage->status) {
     co_return core::fail(core::Errc::conflict,
                          "the cluster has no storage of its own; run `clouduler storage init`");
   }
-  CO_TRY(const ApiJson network, co_await client.get("/v1/network"));
-  if (!json_field::flag(network, "enabled")) {
+  CO_TRY(const auto network, co_await client.get<api::NetworkStatus>("/v1/network"));
+  if (!network.enabled) {
     co_return core::fail(core::Errc::conflict,
                          "the stack needs the cluster network; run `clouduler settings set "
                          "network.enabled=true`");
   }
-  stream_stack::Cluster cluster{.drive = json_field::text(*storage, "drive"), .nodes = {}};
-  CO_TRY(const ApiJson nodes, co_await client.get("/v1/nodes"));
-  for (const ApiJson& node : json_field::list(nodes, "nodes")) {
-    cluster.nodes.push_back({.id = json_field::number(node, "id"),
-                             .name = json_field::text(node, "name"),
-                             .address = json_field::text(node, "address")});
+  stream_stack::Cluster cluster{.drive = storage->status->drive, .nodes = {}};
+  CO_TRY(const auto nodes, co_await client.get<api::NodeList>("/v1/nodes"));
+  for (const api::Node& node : nodes.nodes) {
+    cluster.nodes.push_back({.id = node.id, .name = node.name, .address = node.address});
   }
-  const auto stack = co_await client.get("/v1/stacks/" + name);
+  const auto stack = co_await client.get<api::WholeStack>("/v1/stacks/" + name);
   if (!stack && stack.error().status != 404) co_return tl::unexpected(stack.error());
-  if (stack) cluster.compose = json_field::text(*stack, "compose");
-  CO_TRY(const ApiJson volumes, co_await client.get("/v1/volumes"));
+  if (stack) cluster.compose = stack->details.compose;
+  CO_TRY(const auto volumes, co_await client.get<api::VolumeList>("/v1/volumes"));
   find_streams_database(volumes, stream_stack::database_path(name), cluster);
   co_return cluster;
 }
 
-ports::Task<core::Result<ApiJson>> create_streams_bucket(AdminCall& call, std::string name) {
+ports::Task<core::Result<Reply<api::StorageBucket>>> create_streams_bucket(AdminCall& call,
+                                                                           std::string name) {
   CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(1)));
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  ApiJson request = ApiJson::object();
-  request["name"] = name;
+  const api::NewStorageBucket request{.name = name};
   for (;;) {
-    auto bucket = co_await call.client.post("/v1/storage/buckets", request);
+    auto bucket = co_await call.client.post<api::StorageBucket>("/v1/storage/buckets", request);
     if (bucket || !may_pass(bucket.error())) co_return bucket;
     if (std::chrono::steady_clock::now() >= deadline) {
       co_return core::fail(bucket.error(),
@@ -106,14 +122,14 @@ ports::Task<core::Result<ApiJson>> create_streams_bucket(AdminCall& call, std::s
 /// Plans again under the lock, because the directory may have changed during the wait.
 core::Result<stream_stack::Plan> update_streams_project(const stream_stack::Options& options,
                                                         const stream_stack::Cluster& cluster,
-                                                        const ApiJson& response) {
+                                                        const api::StorageBucket& response) {
   TRY(const adapters::DirectoryLock lock, adapters::DirectoryLock::take(options.directory));
   TRY(const auto project, read_streams_directory(options.directory));
   TRY(stream_stack::Plan plan, plan_project(options, cluster, project));
-  const stream_stack::Bucket bucket{.name = json_field::text(response, "name"),
-                                    .port = json_field::number(response, "port"),
-                                    .region = json_field::text(response, "region"),
-                                    .access_key = json_field::text(response, "access_key")};
+  const stream_stack::Bucket bucket{.name = response.name,
+                                    .port = response.port,
+                                    .region = response.region,
+                                    .access_key = response.access_key};
   TRY(auto variables, plan_bucket(options, cluster, project, bucket));
   plan.variables.merge(variables);
   if (plan.builds_image) {
@@ -121,8 +137,7 @@ core::Result<stream_stack::Plan> update_streams_project(const stream_stack::Opti
   }
   const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::system_clock::now().time_since_epoch());
-  TRY_VOID(write_streams_directory(options.directory, plan,
-                                   json_field::text(response, "secret_key"),
+  TRY_VOID(write_streams_directory(options.directory, plan, response.secret_key,
                                    static_cast<core::WallMs>(now.count())));
   return plan;
 }
@@ -132,8 +147,16 @@ AdminTask prepare_streams(AdminCall& call, const stream_stack::Options& options,
   CO_TRY(const auto cluster, co_await read_streams_cluster(call.client, options.name));
   CO_TRY(const auto project, read_streams_directory(options.directory));
   CO_TRY_VOID(plan_project(options, cluster, project));
-  CO_TRY(const ApiJson bucket, co_await create_streams_bucket(call, options.name));
+  CO_TRY(const auto bucket, co_await create_streams_bucket(call, options.name));
   CO_TRY(plan, update_streams_project(options, cluster, bucket));
+  if (!plan.is_compose_old) co_return kDone;
+  const std::string remedy = fmt::format(
+      "{0}/compose.yaml lacks the services monitor and backup, which report the problems of the "
+      "streams and back them up. To add them, copy your edits to {0}/compose.yaml.new, rename that "
+      "file to compose.yaml, and repeat this command",
+      options.directory);
+  if (options.changes_backup()) co_return core::fail(core::Errc::conflict, remedy);
+  tell("note: {}\n", remedy);
   co_return kDone;
 }
 
@@ -204,6 +227,14 @@ CommandSpec deploy_streams_command() {
                {"advertise", "NODE=HOST", "",
                 "Host name or IPv4 address at which clients and other stream nodes reach a node "
                 "(default: the node's address)"})),
+           {"backup-to", "URL", "",
+            "Back up the streams regularly to s3://BUCKET/PREFIX or to an absolute path on the "
+            "nodes; none ends the backups"},
+           {"backup-every", "DURATION", "", "Interval of the backups (default: 1h)"},
+           {"backup-retention", "AGE", "",
+            "Age at which a backup is deleted, unless it is the newest (default: 7d)"},
+           {"backup-credentials", "FILE", "",
+            "AWS credentials file whose default profile can write to the backup's bucket"},
            {"timeout", "DURATION", "10m",
             "Maximum time to wait for the bucket, and then until all instances are up"}}),
       .examples =

@@ -114,6 +114,7 @@ core::Result<container::stream_stack::Project> read_streams_directory(
   project.password_fingerprint = password_fingerprint(password);
   TRY(const std::string token, read_project_file(directory, "admin.token"));
   project.has_admin_token = !token.empty();
+  TRY(project.backup_credentials, read_project_file(directory, "backup-credentials"));
   return project;
 }
 
@@ -128,6 +129,12 @@ core::Result<void> write_streams_directory(const std::string& directory,
   TRY_VOID(update_stream_certificate(directory, plan.hosts, now));
   TRY_VOID(
       adapters::replace_file(directory, "s3-secret-key", s3_secret_key + "\n", kSecretFileMode));
+  TRY_VOID(keep_or_create(directory, "backup-credentials", "# See --backup-credentials.\n",
+                          kSecretFileMode));
+  if (!plan.backup_credentials.empty()) {
+    TRY_VOID(adapters::replace_file(directory, "backup-credentials", plan.backup_credentials,
+                                    kSecretFileMode));
+  }
   TRY(const std::string variables, read_project_file(directory, ".env"));
   TRY_VOID(adapters::replace_file(
       directory, ".env", stack::with_variables(variables, plan.variables), kSecretFileMode));
@@ -135,7 +142,8 @@ core::Result<void> write_streams_directory(const std::string& directory,
       "{}\n# Keep this line: it stops `storage deploy-streams` in another directory from replacing "
       "the secrets.\n{}",
       streams_stack_file(), stack::project_marker(password_fingerprint(password)));
-  TRY_VOID(keep_or_create(directory, "compose.yaml", compose, 0644));
+  TRY_VOID(keep_or_create(directory, plan.is_compose_old ? "compose.yaml.new" : "compose.yaml",
+                          compose, 0644));
   return write_client_file(directory, plan);
 }
 

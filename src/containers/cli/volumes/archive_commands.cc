@@ -146,7 +146,7 @@ ports::Task<core::Result<std::string>> send_chunk_request(AdminCall& call,
 }
 
 /// Returns the size of the archive.
-ports::Task<core::Result<std::uint64_t>> download_archive(AdminCall& call, ApiJson job,
+ports::Task<core::Result<std::uint64_t>> download_archive(AdminCall& call, api::VolumeJob job,
                                                           int output) {
   CopyProgress progress;
   std::uint64_t size = 0;
@@ -162,7 +162,7 @@ ports::Task<core::Result<std::uint64_t>> download_archive(AdminCall& call, ApiJs
 }
 
 ports::Task<core::Result<std::uint64_t>> upload_archive(
-    AdminCall& call, ApiJson job, std::shared_ptr<ports::ArchiveReader> archive,
+    AdminCall& call, api::VolumeJob job, std::shared_ptr<ports::ArchiveReader> archive,
     std::string chunk) {
   CopyProgress progress;
   for (std::uint64_t size = 0;;) {
@@ -180,63 +180,66 @@ ports::Task<core::Result<std::uint64_t>> upload_archive(
   }
 }
 
-/// Runs a job's transfer, and returns the finished job with the archive's size in `bytes`. After a
-/// failure on this side it cancels the job.
-ports::Task<core::Result<ApiJson>> stream_archive(
-    AdminCall& call, ApiJson job, ports::Task<core::Result<std::uint64_t>> transfer) {
+/// Runs a job's transfer, and returns the finished job with the archive's size as its progress.
+/// After a failure on this side it cancels the job.
+JobTask stream_archive(AdminCall& call, JobResponse job,
+                       ports::Task<core::Result<std::uint64_t>> transfer) {
   const std::string target = job_target(job);
   CO_TRY_VOID(co_await follow_job(call, job, JobGoal::copying));
   const auto size = co_await std::move(transfer);
   if (!size) {
-    const auto known = co_await call.client.get(target);
-    if (known && json_field::text(*known, "state") == "failed") {
+    const auto known = co_await call.client.get<api::VolumeJob>(target);
+    if (known && known->state == "failed") {
       co_return co_await follow_job(call, *known, JobGoal::done);
     }
-    (void)co_await call.client.change(core::HttpMethod::remove, target, nullptr);
+    (void)co_await call.client.remove<api::VolumeJob>(target);
     co_return core::fail(core::Errc::conflict, size.error().context);
   }
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) (void)std::signal(number, SIG_DFL);
   CO_TRY(job, co_await follow_job(call, job, JobGoal::done));
-  job["bytes"] = *size;
+  job.progress.emplace().bytes = *size;
+  job.json["bytes"] = *size;
   co_return job;
 }
 
 AdminTask export_volume(AdminCall& call) {
   const std::string path = call.flags.text("output");
-  ApiJson request = job_request(call, "export");
-  CO_TRY(request["live"], call.flags.on("live"));
+  api::NewVolumeJob request = job_request(call, "export");
+  CO_TRY(request.live, call.flags.on("live"));
   if (call.json && path == "-") {
     co_return core::fail(core::Errc::invalid, "--json requires --output FILE");
   }
   ArchiveOutput output;
   CO_TRY_VOID(output.open(path));
   catch_archive_interrupts();
-  CO_TRY(ApiJson job, co_await begin_job(call, request));
+  CO_TRY(JobResponse job, co_await begin_job(call, request));
   auto transfer = download_archive(call, job, output.fd());
   CO_TRY(job, co_await stream_archive(call, job, std::move(transfer)));
   CO_TRY_VOID(output.commit());
   const std::string text = fmt::format("volume {} is exported ({})\n", call.arguments.at(0),
-                                       core::size_text(json_field::number(job, "bytes")));
+                                       core::size_text(job.progress->bytes));
   if (path != "-") co_return call.show(job, text);
   tell("{}", text);
   co_return kDone;
 }
 
 /// Sets `replace` in the request if the import replaces data and the user agrees.
-ports::Task<core::Result<ApiJson>> confirm_import(AdminCall& call, ApiJson request, bool can_ask) {
+ports::Task<core::Result<api::NewVolumeJob>> confirm_import(AdminCall& call,
+                                                            api::NewVolumeJob request,
+                                                            bool can_ask) {
   CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
-  request["replace"] = is_confirmed;
+  request.replace = is_confirmed;
   if (is_confirmed || !can_ask) co_return request;
-  ApiJson dry_run = request;
-  dry_run["dry_run"] = true;
-  CO_TRY(const ApiJson plan, co_await call.client.post("/v1/volume-jobs", dry_run));
-  if (!json_field::flag(plan, "replaces_data")) co_return request;
+  api::NewVolumeJob preview = request;
+  preview.dry_run = true;
+  CO_TRY(const auto plan, co_await call.client.post<api::VolumeJob>("/v1/volume-jobs", preview));
+  if (!plan.replaces_data.value_or(false)) co_return request;
   CO_TRY(const bool agrees,
          ask_consent(fmt::format("Replace the data of volume {}? The old data is kept as a retired "
                                  "copy.",
                                  call.arguments.at(0))));
   if (!agrees) co_return core::fail(core::Errc::conflict, "the import was not confirmed");
-  request["replace"] = true;
+  request.replace = true;
   co_return request;
 }
 
@@ -254,10 +257,10 @@ AdminTask import_volume(AdminCall& call) {
     CO_TRY_VOID(keep_stdin(call.flags));
   }
   const int input = file ? file.fd() : STDIN_FILENO;
-  ApiJson request = job_request(call, "import");
+  api::NewVolumeJob request = job_request(call, "import");
   CO_TRY(request, co_await confirm_import(call, request, is_terminal));
   const auto archive = std::make_shared<InputArchive>(input);
-  CO_TRY(const ApiJson job, co_await import_archive(call, request, archive));
+  CO_TRY(const JobResponse job, co_await import_archive(call, request, archive));
   CO_TRY_VOID(co_await await_job_instances(call, job));
   co_return call.show(job, job_result_text(job));
 }
@@ -308,8 +311,8 @@ CommandSpec volume_import_command() {
 
 }  // namespace
 
-ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson request,
-                                                  std::shared_ptr<ports::ArchiveReader> archive) {
+JobTask import_archive(AdminCall& call, api::NewVolumeJob request,
+                       std::shared_ptr<ports::ArchiveReader> archive) {
   // Nothing is stopped before the input has begun.
   CO_TRY(std::string first, co_await archive->read());
   if (first.empty()) co_return core::fail(core::Errc::conflict, "the archive is empty");
@@ -317,7 +320,7 @@ ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson reque
     co_return core::fail(core::Errc::conflict, head.error().context);
   }
   catch_archive_interrupts();
-  CO_TRY(const ApiJson job, co_await begin_job(call, request));
+  CO_TRY(const JobResponse job, co_await begin_job(call, request));
   auto transfer = upload_archive(call, job, archive, std::move(first));
   co_return co_await stream_archive(call, job, std::move(transfer));
 }

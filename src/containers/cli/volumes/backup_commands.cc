@@ -12,6 +12,7 @@
 #include "base/cli/tell.h"
 #include "base/cli/terminal.h"
 #include "containers/cli/volumes/job_client.h"
+#include "containers/model/api/volume_backups.h"
 #include "containers/model/volume_backups/snapshots.h"
 
 namespace app {
@@ -26,29 +27,27 @@ FlagSpec volume_stack_flag(const char* help) {
 }
 
 /// One request for each group that the command selects.
-core::Result<std::vector<ApiJson>> backup_requests(const AdminCall& call, const ApiJson& status) {
+core::Result<std::vector<api::NewVolumeBackup>> backup_requests(
+    const AdminCall& call, const api::VolumeBackupStatus& status) {
   const std::string& stack = call.flags.text("stack");
   if (!stack.empty() && !call.arguments.empty()) {
     return core::fail(core::Errc::invalid, "name either volumes or a stack, not both");
   }
-  std::vector<ApiJson> requests;
+  std::vector<api::NewVolumeBackup> requests;
   std::set<std::uint64_t> groups;
   std::set<std::string> unmatched(call.arguments.begin(), call.arguments.end());
-  for (const ApiJson& volume : json_field::list(status, "volumes")) {
-    const std::string name = json_field::text(volume, "name");
-    const std::uint64_t group = json_field::number(volume, "group");
+  for (const api::VolumeWithBackup& volume : status.volumes) {
     const bool is_selected = call.arguments.empty()
-                                 ? stack.empty() || json_field::text(volume, "stack") == stack
-                                 : std::ranges::count(call.arguments, name) > 0;
-    if (!is_selected || group == 0) continue;
-    unmatched.erase(name);
-    if (!groups.insert(group).second) continue;
-    requests.push_back({{"volume", name}, {"node", json_field::text(volume, "node")}});
+                                 ? stack.empty() || volume.stack == stack
+                                 : std::ranges::count(call.arguments, volume.name) > 0;
+    if (!is_selected || !volume.group) continue;
+    unmatched.erase(volume.name);
+    if (groups.insert(*volume.group).second) requests.push_back({volume.name, volume.node});
   }
   // The node resolves the other names, or explains why they have no backup.
-  for (const std::string& name : unmatched) requests.push_back({{"volume", name}});
+  for (const std::string& name : unmatched) requests.push_back({.volume = name});
   if (!requests.empty()) return requests;
-  if (json_field::text(status, "repository").empty()) {
+  if (!status.repository) {
     return core::fail(core::Errc::conflict, "the cluster has no repository for volume backups",
                       "run `clouduler volume backup-setup`");
   }
@@ -59,110 +58,106 @@ core::Result<std::vector<ApiJson>> backup_requests(const AdminCall& call, const 
 }
 
 /// Waits while another backup is running, and returns the finished job.
-ports::Task<core::Result<ApiJson>> run_one_backup(AdminCall& call, ApiJson request) {
+JobTask run_one_backup(AdminCall& call, api::NewVolumeBackup request) {
   const std::string target = kVolumeBackupsTarget;
-  core::Result<ApiJson> job;
+  core::Result<JobResponse> job;
   for (int requests = 0; requests < kMaxBackupRequests;) {
-    CO_TRY(const ApiJson status, co_await call.client.get(target));
-    const std::uint64_t other = json_field::number(status, "job");
-    if (other != 0) {
-      call.progress(fmt::format("waiting for the backup that is running as job {}", other));
+    CO_TRY(const auto status, co_await call.client.get<api::VolumeBackupStatus>(target));
+    if (status.job) {
+      call.progress(fmt::format("waiting for the backup that is running as job {}", *status.job));
       co_await pause_for(kBackupQueuePoll);
-      job = ApiJson();
+      job = JobResponse();
       continue;
     }
     if (!job) break;
-    job = co_await begin_job(call, request, target);
+    job = co_await begin_job(call.client.post<api::VolumeJob>(target, request));
     if (job) co_return co_await follow_job(call, *job, JobGoal::done);
     ++requests;
   }
   co_return job ? core::fail(core::Errc::conflict, "other backups keep running") : job;
 }
 
-std::string backup_result_text(const ApiJson& job) {
+std::string backup_result_text(const api::VolumeJob& job) {
   std::string text;
-  for (const ApiJson& volume : json_field::list(job, "volumes")) {
-    text += fmt::format("volume {} is backed up as snapshot {}\n", json_field::text(volume, "name"),
-                        json_field::text(volume, "snapshot"));
+  for (const api::JobVolume& volume : job.volumes) {
+    text += fmt::format("volume {} is backed up as snapshot {}\n", volume.name, volume.snapshot);
   }
-  return text + warnings_text(job);
+  return text + warnings_text(job.warnings);
 }
 
 AdminTask back_up_volumes(AdminCall& call) {
   const std::string target = kVolumeBackupsTarget;
-  CO_TRY(const ApiJson before, co_await call.client.get(target));
-  CO_TRY(const std::vector<ApiJson> requests, backup_requests(call, before));
+  CO_TRY(const auto before, co_await call.client.get<api::VolumeBackupStatus>(target));
+  CO_TRY(const std::vector<api::NewVolumeBackup> requests, backup_requests(call, before));
   ApiJson response{{"jobs", ApiJson::array()}};
   std::string text;
   int status = kDone;
-  for (const ApiJson& request : requests) {
+  for (const api::NewVolumeBackup& request : requests) {
     const auto job = co_await run_one_backup(call, request);
-    core::Result<void> done = job.map([](const ApiJson&) {});
+    core::Result<void> done = job.map([](const JobResponse&) {});
     if (job) {
-      response["jobs"].push_back(*job);
+      response["jobs"].push_back(job->json);
       text += backup_result_text(*job);
       done = co_await await_job_instances(call, *job);
     }
     if (done) continue;
-    status = complain(
-        call.command,
-        fmt::format("{}: {}", json_field::text(request, "volume"), done.error().context), kFailed);
+    status = complain(call.command, fmt::format("{}: {}", request.volume, done.error().context),
+                      kFailed);
   }
-  CO_TRY(const ApiJson after, co_await call.client.get(target));
-  if (call.arguments.empty()) text += warnings_text(after);
+  CO_TRY(const auto after, co_await call.client.get<api::VolumeBackupStatus>(target));
+  if (call.arguments.empty()) text += warnings_text(after.warnings);
   const int shown = call.show(response, text);
   co_return status == kDone ? shown : status;
 }
 
 AdminTask list_volume_backups(AdminCall& call) {
   const std::string target = "/v1/volume-backups/snapshots";
-  CO_TRY(const ApiJson all, co_await call.client.get(target));
+  CO_TRY(const auto all, co_await call.client.get<api::VolumeSnapshotList>(target));
+  const std::string name = call.arguments.empty() ? "" : call.arguments[0];
   ApiJson selected = ApiJson::array();
-  for (const ApiJson& snapshot : json_field::list(all, "snapshots")) {
-    const bool has_name = !call.arguments.empty() && !call.arguments[0].empty();
-    if (has_name && json_field::text(snapshot, "volume") != call.arguments[0]) continue;
-    selected.push_back(snapshot);
+  ApiJson rows = ApiJson::array();
+  for (std::size_t i = 0; i < all.snapshots.size(); ++i) {
+    api::VolumeSnapshot snapshot = all.snapshots[i];
+    if (!name.empty() && snapshot.volume != name) continue;
+    selected.push_back(all.json["snapshots"][i]);
+    snapshot.id = snapshot.id.substr(0, container::kShortSnapshotId);
+    if (snapshot.node.empty()) snapshot.node = "-";
+    rows.push_back(core::json_of(snapshot));
   }
-  const ApiJson response{{"snapshots", selected}, {"warnings", json_field::list(all, "warnings")}};
-  for (ApiJson& snapshot : selected) {
-    snapshot["id"] = json_field::text(snapshot, "id").substr(0, container::kShortSnapshotId);
-    if (json_field::text(snapshot, "node").empty()) snapshot.erase("node");
-  }
+  const ApiJson response{{"snapshots", selected}, {"warnings", all.warnings}};
   co_return call.show(response,
-                      table_of(selected, {"id", "time", "volume", "node", "stack", "cluster"}) +
-                          warnings_text(all));
+                      table_of(rows, {"id", "time", "volume", "node", "stack", "cluster"}) +
+                          warnings_text(all.warnings));
 }
 
-std::string restore_plan_text(const ApiJson& plan) {
+std::string restore_plan_text(const api::VolumeRestorePlan& plan) {
   std::string text;
-  for (const ApiJson& group : json_field::list(plan, "groups")) {
-    for (const ApiJson& volume : json_field::list(group, "volumes")) {
-      text += printable_line(fmt::format(
-                  "volume {} gets snapshot {:.8} from {}", json_field::text(volume, "name"),
-                  json_field::text(volume, "snapshot"), json_field::text(volume, "time"))) +
+  for (const api::VolumeRestoreGroup& group : plan.groups) {
+    for (const api::RestoredVolume& volume : group.volumes) {
+      text += printable_line(fmt::format("volume {} gets snapshot {:.8} from {}", volume.name,
+                                         volume.snapshot, volume.time.value_or(""))) +
               "\n";
     }
   }
-  return (text.empty() ? "no volume is missing\n" : text) + warnings_text(plan);
+  return (text.empty() ? "no volume is missing\n" : text) + warnings_text(plan.warnings);
 }
 
-core::Result<ApiJson> restore_selection(const AdminCall& call) {
-  ApiJson request{{"volumes", call.arguments}};
-  TRY(request["all"], call.flags.on("all"));
-  for (const char* name : {"stack", "snapshot", "node"}) {
-    if (call.flags.is_typed(name)) request[name] = call.flags.text(name);
-  }
+core::Result<api::VolumeRestoreSelection> restore_selection(const AdminCall& call) {
+  api::VolumeRestoreSelection request{.volumes = call.arguments,
+                                      .stack = call.flags.text("stack"),
+                                      .node = call.flags.text("node")};
+  TRY(request.all, call.flags.on("all"));
+  if (call.flags.is_typed("snapshot")) request.snapshot = call.flags.text("snapshot");
   return request;
 }
 
 AdminTask restore_volumes(AdminCall& call) {
   CO_TRY(const bool is_dry, call.flags.on("dry-run"));
   CO_TRY(bool is_confirmed, call.flags.consent("yes"));
-  CO_TRY(const ApiJson selection, restore_selection(call));
+  CO_TRY(const auto selection, restore_selection(call));
   std::string target = "/v1/volume-backups/restore-plan";
-  CO_TRY(ApiJson plan, co_await call.client.post(target, selection));
-  const ApiJson groups = json_field::list(plan, "groups");
-  if (is_dry || groups.empty()) co_return call.show(plan, restore_plan_text(plan));
+  CO_TRY(auto plan, co_await call.client.post<api::VolumeRestorePlan>(target, selection));
+  if (is_dry || plan.groups.empty()) co_return call.show(plan, restore_plan_text(plan));
   tell("{}", restore_plan_text(plan));
   if (!is_confirmed) {
     // Without a terminal, the node still fills the volumes that have no data.
@@ -171,23 +166,26 @@ AdminTask restore_volumes(AdminCall& call) {
     is_confirmed = agrees.has_value();
   }
   target = "/v1/volume-backups/restore";
-  plan["jobs"] = ApiJson::array();
+  plan.json["jobs"] = ApiJson::array();
+  std::vector<api::VolumeJob> jobs;
   std::string text;
   int status = kDone;
-  for (ApiJson request : groups) {
-    request["replace"] = is_confirmed;
-    if (selection.contains("node")) request["node"] = selection["node"];
-    auto job = co_await begin_job(call, request, target);
+  for (const api::VolumeRestoreGroup& group : plan.groups) {
+    api::NewVolumeRestore request{.volumes = {}, .node = selection.node, .replace = is_confirmed};
+    for (const api::RestoredVolume& one : group.volumes)
+      request.volumes.push_back({.name = one.name, .node = one.node, .snapshot = one.snapshot});
+    auto job = co_await begin_job(call.client.post<api::VolumeJob>(target, request));
     if (job) job = co_await follow_job(call, *job, JobGoal::done);
     if (!job) {
       status = complain(call.command, job.error().context, kFailed);
       continue;
     }
-    plan["jobs"].push_back(*job);
+    plan.json["jobs"].push_back(job->json);
+    jobs.push_back(*job);
     text += job_result_text(*job);
   }
   // An instance may depend on the volumes of a later job.
-  for (const ApiJson& job : plan["jobs"]) {
+  for (const api::VolumeJob& job : jobs) {
     if (status == kDone) CO_TRY_VOID(co_await await_job_instances(call, job));
   }
   const int shown = call.show(plan, text);

@@ -1,20 +1,22 @@
 #include "base/cli/client/admin_table.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/stats/stats_tables.h"
+#include "containers/model/api/volumes.h"
 
 namespace app {
 namespace {
 
-std::string drive_table(const ApiJson& response) {
+std::string drive_table(const Reply<api::DriveList>& list) {
   ApiJson rows = ApiJson::array();
-  for (const ApiJson& drive : response["drives"]) {
-    for (ApiJson row : drive["nodes"]) {
-      row["name"] = drive["name"];
-      row["fence"] = drive.value("replicated", false) ? drive["fence"] : ApiJson();
-      row["free"] = size_cell(row["free_bytes"]);
-      row["size"] = size_cell(row["total_bytes"]);
-      if (row.value("problem", "").empty()) row["problem"] = nullptr;
-      rows.push_back(std::move(row));
+  for (const api::Drive& drive : list.drives) {
+    for (const api::DriveMount& mount : drive.nodes) {
+      rows.push_back({{"name", drive.name},
+                      {"node", mount.node},
+                      {"state", mount.state},
+                      {"free", size_cell(core::json_of(mount.free_bytes))},
+                      {"size", size_cell(core::json_of(mount.total_bytes))},
+                      {"fence", drive.replicated ? drive.fence.text : "-"},
+                      {"problem", mount.problem.empty() ? "-" : mount.problem}});
     }
   }
   return table_of(rows, {"name", "node", "state", "free", "size", "fence", "problem"});
@@ -29,7 +31,7 @@ std::vector<CommandSpec> drive_commands() {
            .flags = api_flags({}),
            .examples = "  # Find the nodes on which a drive hangs or is fenced\n"
                        "  clouduler drive ls\n",
-           .run = shows(kContainerApi, {.target = "/v1/drives"}, drive_table)}};
+           .run = shows(kContainerApi, "/v1/drives", drive_table)}};
 }
 
 }  // namespace app

@@ -45,10 +45,10 @@ class InterruptNotice {
 };
 
 /// The step of a job in words; empty while it only copies.
-std::string job_step_text(const ApiJson& job) {
-  if (std::string problem = json_field::text(job, "problem"); !problem.empty()) return problem;
-  if (json_field::text(job, "state") == "switching") return "switching to the new data";
-  return json_field::text(job, "step") == "verifying" ? "syncing and verifying the copy" : "";
+std::string job_step_text(const api::VolumeJob& job) {
+  if (job.progress && job.progress->problem) return *job.progress->problem;
+  if (job.state == "switching") return "switching to the new data";
+  return job.progress && job.progress->step == "verifying" ? "syncing and verifying the copy" : "";
 }
 
 }  // namespace
@@ -68,51 +68,48 @@ FlagSpec copy_node_flag(std::string help) {
   return without_variable({"node", "NAME", "", std::move(help)});
 }
 
-ApiJson job_request(const AdminCall& call, const char* kind) {
-  ApiJson request{{"kind", kind}, {"volume", call.arguments.at(0)}};
-  if (call.flags.is_typed("node")) request["node"] = call.flags.text("node");
+api::NewVolumeJob job_request(const AdminCall& call, const char* kind) {
+  api::NewVolumeJob request{.kind = kind, .volume = call.arguments.at(0)};
+  if (call.flags.is_typed("node")) request.node = call.flags.text("node");
   return request;
 }
 
-std::string job_target(const ApiJson& job) {
-  return fmt::format("/v1/volume-jobs/{}", json_field::number(job, "id"));
+std::string job_target(const api::VolumeJob& job) {
+  return fmt::format("/v1/volume-jobs/{}", job.id);
 }
 
-ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request) {
-  return begin_job(call, std::move(request), "/v1/volume-jobs");
+JobTask begin_job(AdminCall& call, const api::NewVolumeJob& request) {
+  return begin_job(call.client.post<api::VolumeJob>("/v1/volume-jobs", request));
 }
 
-ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request, std::string target) {
-  CO_TRY(ApiJson job, co_await call.client.post(std::move(target), std::move(request)));
-  const auto instances = json_field::list(job, "instances").get<std::vector<std::string>>();
-  if (!instances.empty()) {
-    tell("stopping {} until the {} ends (job {})\n", fmt::join(instances, ", "),
-         json_field::text(job, "kind"), json_field::number(job, "id"));
+JobTask begin_job(JobTask request) {
+  CO_TRY(JobResponse job, co_await std::move(request));
+  if (job.instances && !job.instances->empty()) {
+    tell("stopping {} until the {} ends (job {})\n", fmt::join(*job.instances, ", "), job.kind,
+         job.id);
   }
   co_return job;
 }
 
-ports::Task<core::Result<ApiJson>> follow_job(AdminCall& call, ApiJson job, JobGoal goal) {
+JobTask follow_job(AdminCall& call, JobResponse job, JobGoal goal) {
   const std::string target = job_target(job);
   const InterruptNotice notice(
       fmt::format("\nthe {} continues in the background; `clouduler volume cancel {}` ends it\n",
-                  json_field::text(job, "kind"), json_field::number(job, "id")));
+                  job.kind, job.id));
   CopyProgress progress;
   for (auto responded_at = std::chrono::steady_clock::now();;) {
-    const std::string state = json_field::text(job, "state");
-    const bool is_copying = json_field::text(job, "step") == "copying";
-    if (state == "done" || (goal == JobGoal::copying && is_copying)) co_return job;
-    if (state == "failed") {
-      co_return core::fail(
-          core::Errc::conflict,
-          fmt::format("the {} failed: {}; the volume is unchanged", json_field::text(job, "kind"),
-                      json_field::text(job, "error")));
+    const bool is_copying = job.progress && job.progress->step == "copying";
+    if (job.state == "done" || (goal == JobGoal::copying && is_copying)) co_return job;
+    if (job.state == "failed") {
+      co_return core::fail(core::Errc::conflict,
+                           fmt::format("the {} failed: {}; the volume is unchanged", job.kind,
+                                       job.error.value_or("")));
     }
     if (const std::string step = job_step_text(job); !step.empty()) call.progress(step);
     // restic's progress is not measured, and its jobs name their step instead.
-    if (is_copying && job_step_text(job).empty()) progress.report(json_field::number(job, "bytes"));
+    if (is_copying && job_step_text(job).empty()) progress.report(job.progress->bytes);
     co_await pause_for(kJobPollInterval);
-    auto polled = co_await call.client.get(target);
+    auto polled = co_await call.client.get<api::VolumeJob>(target);
     if (polled) {
       job = std::move(*polled);
       responded_at = std::chrono::steady_clock::now();
@@ -124,48 +121,38 @@ ports::Task<core::Result<ApiJson>> follow_job(AdminCall& call, ApiJson job, JobG
   }
 }
 
-ports::Task<core::Result<void>> await_job_instances(AdminCall& call, ApiJson job) {
-  const ApiJson names = json_field::list(job, "instances");
+ports::Task<core::Result<void>> await_job_instances(AdminCall& call, api::VolumeJob job) {
+  const api::Strings names = job.instances.value_or(api::Strings());
   if (names.empty()) co_return core::Result<void>();
-  InstanceWait wait;
-  wait.target = "/v1/instances";
-  wait.select = [names](const ApiJson& all) {
-    ApiJson selected{{"instances", ApiJson::array()}, {"leaving", ApiJson::array()}};
-    for (const ApiJson& instance : json_field::list(all, "instances")) {
-      if (std::find(names.begin(), names.end(), instance["id"]) == names.end()) continue;
-      selected["instances"].push_back(instance);
-    }
-    return core::Result<ApiJson>(std::move(selected));
-  };
-  wait.deadline = std::chrono::steady_clock::now() + kJobRestartTimeout;
-  wait.timeout_message = "the instances are not up after 10m";
+  const InstanceWait wait{
+      .stack = "",
+      .deadline = std::chrono::steady_clock::now() + kJobRestartTimeout,
+      .timeout_message = "the instances are not up after 10m",
+      .is_selected = [&names](const std::string& id) { return std::ranges::count(names, id) > 0; }};
   const auto up = co_await await_up(call.client, wait);
   if (up) co_return core::Result<void>();
-  if (json_field::text(job, "kind") == "backup") {
+  if (job.kind == "backup") {
     co_return core::fail(core::Errc::conflict, "the backup is complete, but " + up.error().context);
   }
   tell("{}", job_result_text(job));
-  const bool is_move = json_field::text(job, "kind") == "move";
+  const bool is_move = job.kind == "move";
   co_return core::fail(core::Errc::conflict,
-                       fmt::format("the {} is complete, but {}; {}", json_field::text(job, "kind"),
-                                   up.error().context,
+                       fmt::format("the {} is complete, but {}; {}", job.kind, up.error().context,
                                    is_move ? "`clouduler volume move` can move the data back"
                                            : "to go back, pipe `clouduler volume export` of the "
                                              "old data into `clouduler volume import`"));
 }
 
-std::string job_result_text(const ApiJson& job) {
+std::string job_result_text(const api::VolumeJob& job) {
   std::string text;
-  const std::string kind = json_field::text(job, "kind");
-  const char* const filled = kind == "restore" ? "is restored on" : "is imported on";
-  for (const ApiJson& volume : json_field::list(job, "volumes")) {
-    const std::string old_copy = json_field::text(volume, "old_copy");
+  const char* const filled = job.kind == "restore" ? "is restored on" : "is imported on";
+  for (const api::JobVolume& volume : job.volumes) {
     text +=
-        fmt::format("volume {} {} {}{}\n", json_field::text(volume, "name"),
-                    kind == "move" ? "is moved to" : filled, json_field::text(volume, "location"),
-                    old_copy.empty() ? "" : "; the old data is kept as volume " + old_copy);
+        fmt::format("volume {} {} {}{}\n", volume.name, job.kind == "move" ? "is moved to" : filled,
+                    volume.location,
+                    volume.old_copy ? "; the old data is kept as volume " + *volume.old_copy : "");
   }
-  return text + warnings_text(job);
+  return text + warnings_text(job.warnings);
 }
 
 }  // namespace app

@@ -5,8 +5,12 @@
 #include <string>
 
 #include "base/cli/client/admin_call.h"
+#include "containers/model/api/volumes.h"
 
 namespace app {
+
+using JobResponse = Reply<api::VolumeJob>;
+using JobTask = ports::Task<core::Result<JobResponse>>;
 
 /// Prints how much a long copy has transferred, on stderr and at most every two seconds.
 class CopyProgress {
@@ -22,26 +26,25 @@ class CopyProgress {
 FlagSpec copy_node_flag(std::string help);
 
 /// The body of a request for a job on the command's first argument, and its `--node`.
-ApiJson job_request(const AdminCall& call, const char* kind);
+api::NewVolumeJob job_request(const AdminCall& call, const char* kind);
 
 /// `/v1/volume-jobs/ID`.
-std::string job_target(const ApiJson& job);
+std::string job_target(const api::VolumeJob& job);
 
-/// Begins a job, and prints which instances it stops.
-ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request);
-/// The same for a job that has a route of its own.
-ports::Task<core::Result<ApiJson>> begin_job(AdminCall& call, ApiJson request, std::string target);
+/// Awaits the request that begins a job, and prints which instances the job stops.
+JobTask begin_job(JobTask request);
+JobTask begin_job(AdminCall& call, const api::NewVolumeJob& request);
 
 enum class JobGoal : std::uint8_t { copying, done };
 
 /// Polls the job and prints its progress. Returns the job once it has reached the goal, and fails
 /// with the job's error. An unresponsive API is retried for a minute.
-ports::Task<core::Result<ApiJson>> follow_job(AdminCall& call, ApiJson job, JobGoal goal);
+JobTask follow_job(AdminCall& call, JobResponse job, JobGoal goal);
 
 /// Waits until the instances of a finished job are up again.
-ports::Task<core::Result<void>> await_job_instances(AdminCall& call, ApiJson job);
+ports::Task<core::Result<void>> await_job_instances(AdminCall& call, api::VolumeJob job);
 
 /// One line for each volume of a finished move or import, and one for each warning.
-std::string job_result_text(const ApiJson& job);
+std::string job_result_text(const api::VolumeJob& job);
 
 }  // namespace app

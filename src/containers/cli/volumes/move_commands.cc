@@ -5,27 +5,24 @@
 #include "base/cli/client/admin_table.h"
 #include "base/cli/tell.h"
 #include "base/cli/wait_flags.h"
-#include "containers/cli/volumes/job_client.h"
 
 namespace app {
 namespace {
 
-void announce_move(const ApiJson& job) {
-  for (const ApiJson& volume : json_field::list(job, "volumes")) {
-    tell("moving volume {} to {}\n", json_field::text(volume, "name"),
-         json_field::text(volume, "location"));
-  }
+void announce_move(const api::VolumeJob& job) {
+  for (const api::JobVolume& volume : job.volumes)
+    tell("moving volume {} to {}\n", volume.name, volume.location);
 }
 
 AdminTask move_volume(AdminCall& call) {
   CO_TRY(const bool waits, should_wait(call.flags));
-  ApiJson request = job_request(call, "move");
-  request["to"] = call.flags.text("to");
-  if (request["to"] == "") {
+  api::NewVolumeJob request = job_request(call, "move");
+  request.to = call.flags.text("to");
+  if (request.to->empty()) {
     co_return core::fail(core::Errc::invalid, "--to is required: NODE or drive:DRIVE");
   }
-  CO_TRY(ApiJson job, co_await begin_job(call, request));
-  if (json_field::list(job, "volumes").empty()) {
+  CO_TRY(JobResponse job, co_await begin_job(call, request));
+  if (job.volumes.empty()) {
     co_return call.show(job, fmt::format("volume {} is already on {}\n", call.arguments.at(0),
                                          call.flags.text("to")));
   }
@@ -33,7 +30,7 @@ AdminTask move_volume(AdminCall& call) {
   if (!waits) {
     co_return call.show(job, fmt::format("job {} continues in the background; see `clouduler "
                                          "volume jobs`\n",
-                                         json_field::number(job, "id")));
+                                         job.id));
   }
   CO_TRY(job, co_await follow_job(call, job, JobGoal::done));
   CO_TRY_VOID(co_await await_job_instances(call, job));
@@ -64,21 +61,22 @@ CommandSpec volume_move_command() {
 /// --json lists all volumes.
 constexpr std::size_t kMaxJobTableVolumes = 3;
 
-std::string volume_job_table(const ApiJson& response) {
-  ApiJson jobs = json_field::list(response, "jobs");
-  for (ApiJson& job : jobs) {
-    ApiJson names = ApiJson::array();
-    for (const ApiJson& volume : json_field::list(job, "volumes")) {
-      names.push_back(json_field::text(volume, "name"));
-      job["location"] = json_field::text(volume, "location");
+std::string volume_job_table(const Reply<api::VolumeJobList>& list) {
+  ApiJson rows = ApiJson::array();
+  for (const api::VolumeJob& job : list.jobs) {
+    ApiJson& row = rows.emplace_back(core::json_of(job));
+    api::Strings names;
+    for (const api::JobVolume& volume : job.volumes) {
+      names.push_back(volume.name);
+      row["location"] = volume.location;
     }
     if (const std::size_t count = names.size(); count > kMaxJobTableVolumes + 1) {
-      names.erase(names.begin() + kMaxJobTableVolumes, names.end());
+      names.resize(kMaxJobTableVolumes);
       names.push_back(fmt::format("+{}", count - kMaxJobTableVolumes));
     }
-    job["volumes"] = names;
+    row["volumes"] = names;
   }
-  return table_of(jobs, {"id", "kind", "state", "volumes", "location", "changed_at", "error"});
+  return table_of(rows, {"id", "kind", "state", "volumes", "location", "changed_at", "error"});
 }
 
 CommandSpec volume_jobs_command() {
@@ -90,27 +88,26 @@ CommandSpec volume_jobs_command() {
       .examples =
           "  # Find the ID of a running move\n"
           "  clouduler volume jobs\n",
-      .run = shows(kContainerApi, {.target = "/v1/volume-jobs"}, volume_job_table)};
+      .run = shows(kContainerApi, "/v1/volume-jobs", volume_job_table)};
+}
+
+AdminTask cancel_job(AdminCall& call) {
+  const std::string& id = call.arguments.at(0);
+  CO_TRY(const auto job,
+         co_await call.client.remove<api::VolumeJob>("/v1/volume-jobs/" + escaped(id)));
+  co_return call.show(job, fmt::format("job {} is cancelled\n", id));
 }
 
 CommandSpec volume_cancel_command() {
-  return {
-      .path = "volume cancel",
-      .summary = "Cancel a move, an import, an export, a backup or a restore",
-      .arguments = {"JOB"},
-      .flags = api_flags(),
-      .examples =
-          "  # Cancel the job that `clouduler volume jobs` lists as 412\n"
-          "  clouduler volume cancel 412\n",
-      .run =
-          [](const Invocation& invocation) {
-            const std::string id = invocation.arguments.at(0);
-            return show_response(
-                invocation, kContainerApi,
-                {.method = core::HttpMethod::remove, .target = "/v1/volume-jobs/" + escaped(id)},
-                [&id](const ApiJson&) { return fmt::format("job {} is cancelled\n", id); });
-          },
-      .details = "The job's instances start again on the data that they had before."};
+  return {.path = "volume cancel",
+          .summary = "Cancel a move, an import, an export, a backup or a restore",
+          .arguments = {"JOB"},
+          .flags = api_flags(),
+          .examples =
+              "  # Cancel the job that `clouduler volume jobs` lists as 412\n"
+              "  clouduler volume cancel 412\n",
+          .run = calls(kContainerApi, cancel_job),
+          .details = "The job's instances start again on the data that they had before."};
 }
 
 }  // namespace
@@ -120,17 +117,16 @@ std::vector<CommandSpec> volume_move_commands() {
 }
 
 ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string node) {
-  CO_TRY(const ApiJson held, co_await call.client.get("/v1/nodes/" + escaped(node) + "/volumes"));
-  const ApiJson volumes = json_field::list(held, "volumes");
+  const std::string target = "/v1/nodes/" + escaped(node) + "/volumes";
+  CO_TRY(const auto held, co_await call.client.get<api::HoldingVolumeList>(target));
   std::vector<std::string> staying;
-  for (const ApiJson& volume : volumes) {
-    const std::string name = json_field::text(volume, "name");
-    const ApiJson request{{"kind", "move"}, {"volume", name}, {"node", node}};
+  for (const api::HoldingVolume& volume : held.volumes) {
+    const api::NewVolumeJob request{.kind = "move", .volume = volume.name, .node = node};
     const auto begun = co_await begin_job(call, request);
     if (!begun && begun.error().code == core::Errc::not_found) continue;  // It moved with another.
     if (!begun && begun.error().code == core::Errc::conflict) {
-      tell("warning: volume {} stays on node {}: {}\n", name, node, begun.error().context);
-      staying.push_back(name);
+      tell("warning: volume {} stays on node {}: {}\n", volume.name, node, begun.error().context);
+      staying.push_back(volume.name);
       continue;
     }
     if (!begun) co_return tl::unexpected(begun.error());

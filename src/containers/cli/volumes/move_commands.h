@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "base/cli/client/admin_call.h"
+#include "containers/cli/volumes/job_client.h"
 #include "containers/ports/volume_copies.h"
 
 namespace app {
@@ -17,8 +17,8 @@ std::vector<CommandSpec> volume_archive_commands();
 
 /// Begins the import job that `request` describes, sends it the archive, and returns the finished
 /// job. A signal or an error on this side cancels the job.
-ports::Task<core::Result<ApiJson>> import_archive(AdminCall& call, ApiJson request,
-                                                  std::shared_ptr<ports::ArchiveReader> archive);
+JobTask import_archive(AdminCall& call, api::NewVolumeJob request,
+                       std::shared_ptr<ports::ArchiveReader> archive);
 
 /// Moves the volumes that keep instances on the node, one job at a time. Fails if a copy fails, or
 /// after the other moves if no node can take a volume.

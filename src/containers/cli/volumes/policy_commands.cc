@@ -7,6 +7,7 @@
 #include "base/cli/terminal.h"
 #include "containers/cli/stats/stats_tables.h"
 #include "containers/cli/volumes/backup_commands.h"
+#include "containers/model/api/volume_backups.h"
 
 namespace app {
 namespace {
@@ -16,98 +17,95 @@ std::string volume_part_target(const AdminCall& call, const char* part) {
 }
 
 AdminTask set_up_volume_backups(AdminCall& call) {
-  ApiJson request{{"repository", call.arguments.at(0)}};
-  CO_TRY(request["create"], call.flags.on("create"));
+  api::VolumeBackupRepository request{.repository = call.arguments.at(0)};
+  CO_TRY(request.create, call.flags.on("create"));
   if (call.flags.is_set("password-file")) {
-    CO_TRY(request["password"], read_text(call.flags.text("password-file")));
+    CO_TRY(request.password, read_text(call.flags.text("password-file")));
   }
   if (call.flags.is_set("s3-credentials-file")) {
-    CO_TRY(request["s3_credentials"], read_text(call.flags.text("s3-credentials-file")));
+    CO_TRY(request.s3_credentials, read_text(call.flags.text("s3-credentials-file")));
   }
   const std::string target = "/v1/volume-backups/repository";
-  CO_TRY(const ApiJson response,
-         co_await call.client.change(core::HttpMethod::put, target, std::move(request)));
-  const std::string interval = json_field::text(response, "interval");
-  const std::string when = interval == "off"
-                               ? "on request"
-                               : fmt::format("every {}, counted from {} UTC", interval,
-                                             json_field::text(response, "at"));
-  co_return call.show(response, fmt::format("volumes are backed up to {} {}\n{}",
-                                            json_field::text(response, "repository"), when,
-                                            warnings_text(response)));
+  CO_TRY(const auto settings, co_await call.client.put<api::VolumeBackupSettings>(target, request));
+  const std::string when = settings.interval == "off" ? "on request"
+                                                      : fmt::format("every {}, counted from {} UTC",
+                                                                    settings.interval, settings.at);
+  co_return call.show(settings,
+                      fmt::format("volumes are backed up to {} {}\n{}", settings.repository, when,
+                                  warnings_text(settings.warnings.value_or(api::Strings()))));
 }
 
 AdminTask set_volume_backup_method(AdminCall& call) {
-  const std::vector<std::string> command(call.arguments.begin() + 2, call.arguments.end());
-  ApiJson request{{"method", call.arguments.at(1)}, {"command", command}};
-  if (call.flags.is_set("service")) request["service"] = call.flags.text("service");
+  const api::VolumeBackupMethod request{
+      .method = call.arguments.at(1),
+      .command = api::Strings(call.arguments.begin() + 2, call.arguments.end()),
+      .service = call.flags.text("service")};
   const std::string target = volume_part_target(call, "backup-method");
-  CO_TRY(const ApiJson response,
-         co_await call.client.change(core::HttpMethod::put, target, std::move(request)));
-  co_return call.show(response, fmt::format("volume {} has the backup method {}\n",
-                                            json_field::text(response, "name"), call.arguments[1]));
+  CO_TRY(const auto volume, co_await call.client.put<api::VolumeName>(target, request));
+  co_return call.show(
+      volume, fmt::format("volume {} has the backup method {}\n", volume.name, request.method));
 }
 
 AdminTask resume_backups_of_volume(AdminCall& call) {
   const std::string target = volume_part_target(call, "resume-backups");
-  CO_TRY(const ApiJson response, co_await call.client.post(target, nullptr));
-  co_return call.show(response, fmt::format("the backups of volume {} are not paused any more\n",
-                                            json_field::text(response, "name")));
+  CO_TRY(const auto volume, co_await call.client.post<api::VolumeName>(target));
+  co_return call.show(
+      volume, fmt::format("the backups of volume {} are not paused any more\n", volume.name));
 }
 
-std::string volume_backup_table(const ApiJson& response) {
+std::string volume_backup_table(const Reply<api::VolumeBackupStatus>& status) {
+  if (!status.repository) return "volume backups are off; run `clouduler volume backup-setup`\n";
   ApiJson rows = ApiJson::array();
-  for (const ApiJson& volume : json_field::list(response, "volumes")) {
-    ApiJson row = volume.value("backup", ApiJson::object());
-    row["name"] = json_field::text(volume, "name");
-    if (!json_field::text(volume, "node").empty()) row["node"] = volume["node"];
-    row["size"] = size_cell(row["bytes"]);
-    rows.push_back(std::move(row));
+  for (const api::VolumeWithBackup& volume : status.volumes) {
+    ApiJson& row = rows.emplace_back(core::json_of(volume.backup));
+    row["name"] = volume.name;
+    if (!volume.node.empty()) row["node"] = volume.node;
+    row["size"] = size_cell(core::json_of(volume.backup.bytes));
   }
-  const std::string repository = json_field::text(response, "repository");
-  if (repository.empty()) return "volume backups are off; run `clouduler volume backup-setup`\n";
   return table_of(rows, {"name", "node", "method", "state", "last_at", "snapshot", "size",
                          "next_at", "error"}) +
-         warnings_text(response);
+         warnings_text(status.warnings);
 }
 
-std::string volume_quota_table(ApiJson quotas) {
-  for (ApiJson& quota : quotas) {
-    quota["quota"] = size_cell(quota["quota_bytes"]);
-    quota["used"] = size_cell(quota["used_bytes"]);
+std::string volume_quota_table(const std::vector<api::VolumeQuota>& quotas) {
+  ApiJson rows = ApiJson::array();
+  for (const api::VolumeQuota& quota : quotas) {
+    ApiJson& row = rows.emplace_back(core::json_of(quota));
+    row["quota"] = size_cell(core::json_of(quota.quota_bytes));
+    row["used"] = size_cell(core::json_of(quota.used_bytes));
   }
-  return table_of(quotas, {"name", "quota", "used", "problem"});
+  return table_of(rows, {"name", "quota", "used", "problem"});
 }
 
 AdminTask show_volume_quotas(AdminCall& call, std::string name) {
-  const std::string target = "/v1/volume-quotas";
-  CO_TRY(const ApiJson all, co_await call.client.get(target));
-  ApiJson quotas = ApiJson::array();
-  for (const ApiJson& quota : json_field::list(all, "quotas")) {
-    if (name.empty() || json_field::text(quota, "name") == name) quotas.push_back(quota);
+  CO_TRY(const auto all, co_await call.client.get<api::VolumeQuotaList>("/v1/volume-quotas"));
+  if (name.empty()) co_return call.show(all, volume_quota_table(all.quotas));
+  ApiJson response{{"quotas", ApiJson::array()}};
+  std::string text = fmt::format("no volume named {} has a quota\n", name);
+  for (std::size_t i = 0; i < all.quotas.size(); ++i) {
+    if (all.quotas[i].name != name) continue;
+    response["quotas"].push_back(all.json["quotas"][i]);
+    text = volume_quota_table({all.quotas[i]});
   }
-  const ApiJson response{{"quotas", quotas}};
-  if (name.empty() || !quotas.empty()) co_return call.show(response, volume_quota_table(quotas));
-  co_return call.show(response, fmt::format("no volume named {} has a quota\n", name));
+  co_return call.show(response, text);
 }
 
 AdminTask change_volume_quota(AdminCall& call) {
   const std::string name = call.arguments.empty() ? "" : call.arguments[0];
   const std::string size = call.arguments.size() < 2 ? "" : call.arguments[1];
   if (size.empty()) co_return co_await show_volume_quotas(call, name);
-  ApiJson request{{"bytes", nullptr}};
+  api::NewVolumeQuota request;
   if (size != "none") {
     const auto bytes = parse_bytes(size);
     if (!bytes || *bytes == 0) {
       co_return core::fail(core::Errc::invalid,
                            fmt::format("quota '{}' must be none, or a size such as 20GiB", size));
     }
-    request["bytes"] = *bytes;
+    request.bytes = *bytes;
   }
   const std::string target = volume_part_target(call, "quota");
-  CO_TRY(const ApiJson response,
-         co_await call.client.change(core::HttpMethod::put, target, std::move(request)));
-  co_return call.show(response, volume_quota_table(ApiJson::array({response})));
+  CO_TRY(const auto quota, co_await call.client.put<api::VolumeQuota>(target, request));
+  co_return call.show(quota, volume_quota_table({quota}));
 }
 
 CommandSpec backup_setup_command() {
@@ -132,7 +130,7 @@ CommandSpec backup_setup_command() {
       .details =
           "Every node needs restic. The password and the credentials become secrets of the "
           "cluster. The schedule and the retention are the settings volume_backups.*. See "
-          "docs/how-to/containers-volume-backup.md."};
+          "docs/how-to/backup.md."};
 }
 
 CommandSpec backup_method_command() {
@@ -167,7 +165,7 @@ std::vector<CommandSpec> volume_policy_commands() {
            .flags = api_flags(),
            .examples = "  # Check that all volumes have a recent backup\n"
                        "  clouduler volume backup-status\n",
-           .run = shows(kContainerApi, {.target = "/v1/volume-backups"}, volume_backup_table)},
+           .run = shows(kContainerApi, "/v1/volume-backups", volume_backup_table)},
           {.path = "volume backup-resume",
            .summary = "Resume the paused backups of a volume without restoring it",
            .arguments = {"NAME"},

@@ -107,6 +107,13 @@ cmdlog::Outcome apply_one(State& state, const CompleteVolumeBackup& command);
 cmdlog::Outcome apply_one(State& state, const FailVolumeBackup& command);
 cmdlog::Outcome apply_one(State& state, const ReportRetention& command);
 
+// notifications/apply_notifications.cc
+cmdlog::Outcome apply_one(State& state, const SetWebhook& command);
+cmdlog::Outcome apply_one(State& state, const RemoveWebhook& command);
+cmdlog::Outcome apply_one(State& state, const SetHeartbeat& command);
+cmdlog::Outcome apply_one(State& state, const RecordProblems& command);
+cmdlog::Outcome apply_one(State& state, const ReportDelivery& command);
+
 // apply_stops.cc
 cmdlog::Outcome apply_one(State& state, const SetStopped& command);
 /// Withdraws the runs of the stack's stopped services.

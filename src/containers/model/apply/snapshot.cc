@@ -51,6 +51,7 @@ struct Head {
   CephRow ceph;
   VolumeBackups volume_backups;
   std::map<std::string, VolumePolicy> volume_policies;
+  Notifications notifications;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -85,7 +86,8 @@ Head head_of(const State& state) {
           state.volume_jobs,
           state.ceph,
           state.volume_backups,
-          state.volumes.policies};
+          state.volumes.policies,
+          state.notifications};
 }
 
 State state_of(Head head) {
@@ -114,6 +116,7 @@ State state_of(Head head) {
   state.ceph = std::move(head.ceph);
   state.volume_backups = std::move(head.volume_backups);
   state.volumes.policies = std::move(head.volume_policies);
+  state.notifications = std::move(head.notifications);
   return state;
 }
 

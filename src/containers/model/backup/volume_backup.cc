@@ -8,6 +8,7 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/json/json_reader.h"
+#include "base/core/json/message_codec.h"
 #include "containers/model/backup/json_fields.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/compose/paths.h"
@@ -43,24 +44,23 @@ bool is_docker_volume_name(const std::string& name) {
   return is_saved_name(name) && name.front() != '.';
 }
 
-BackupJson saved_row_object(const VolumeKey& key, const VolumeRow& row) {
-  BackupJson object{{"name", key.name}, {"type", name_of(row.kind)}};
-  const auto add = [&object](const char* field, const std::string& text) {
-    if (!text.empty()) object[field] = text;
-  };
-  add("stack", row.stack);
-  add("node", key.node);
-  add("drive", row.storage.drive);
-  object["path"] = row.storage.path;
-  for (const InstanceKey& user : row.users) object["users"].push_back(text_of(user));
-  add("target", row.target);
-  add("image", row.image);
-  add("seed_source", row.seed.source);
-  add("seed_digest", row.seed.digest);
-  if (row.is_inferred) object["inferred"] = true;
-  if (row.has_driver) object["driver"] = true;
-  if (row.is_retired()) object["retired"] = true;
-  return object;
+api::SavedVolume saved_row_message(const VolumeKey& key, const VolumeRow& row) {
+  Words users;
+  for (const InstanceKey& user : row.users) users.push_back(text_of(user));
+  return {.name = key.name,
+          .type = name_of(row.kind),
+          .stack = row.stack,
+          .node = key.node,
+          .drive = row.storage.drive,
+          .path = row.storage.path,
+          .users = std::move(users),
+          .target = row.target,
+          .image = row.image,
+          .seed_source = row.seed.source,
+          .seed_digest = row.seed.digest,
+          .inferred = row.is_inferred,
+          .driver = row.has_driver,
+          .retired = row.is_retired()};
 }
 
 /// Unlike parse_instance_key(), this accepts the slot 0 of a global service.
@@ -71,22 +71,24 @@ std::optional<InstanceKey> parse_volume_user(const std::string& text) {
   return user;
 }
 
-core::Result<VolumeRows::value_type> read_saved_row(const BackupJson& object, std::string place) {
-  FieldReader in(object, std::move(place));
-  const auto text = [&in](const char* field) {
-    std::string value = in.has(field) ? in.text(field) : "";
+core::Result<VolumeRows::value_type> read_saved_row(const api::SavedVolume& saved,
+                                                    std::string place) {
+  FieldReader in(BackupJson::object(), std::move(place));
+  const auto text = [&in](const std::string& value, const char* field) {
     in.expect(value.size() <= kMaxSavedText, field, "at most 8192 bytes long");
     return value;
   };
-  const VolumeKey key{text("name"), text("node")};
-  VolumeRow row{.storage = {text("drive"), text("path")},
-                .stack = text("stack"),
-                .target = text("target"),
-                .image = text("image"),
-                .is_inferred = in.has("inferred") && in.flag("inferred"),
-                .seed = {text("seed_source"), text("seed_digest")}};
-  row.phase = in.has("retired") && in.flag("retired") ? VolumePhase::retired : VolumePhase::missing;
-  const std::string type = text("type");
+  const VolumeKey key{text(saved.name, "name"), text(saved.node, "node")};
+  VolumeRow row{
+      .phase = saved.retired ? VolumePhase::retired : VolumePhase::missing,
+      .storage = {text(saved.drive, "drive"), text(saved.path, "path")},
+      .stack = text(saved.stack, "stack"),
+      .target = text(saved.target, "target"),
+      .image = text(saved.image, "image"),
+      .is_inferred = saved.inferred,
+      .seed = {text(saved.seed_source, "seed_source"), text(saved.seed_digest, "seed_digest")},
+      .has_driver = saved.driver};
+  const std::string& type = saved.type.text;
   const auto* kind =
       std::ranges::find_if(kSavedKinds, [&type](VolumeKind one) { return type == name_of(one); });
   if (in.expect(kind != kSavedKinds.end(), "type", "named, anonymous, image, bind or drive-path")) {
@@ -105,12 +107,11 @@ core::Result<VolumeRows::value_type> read_saved_row(const BackupJson& object, st
     in.expect(compose::normalised(storage.path) == storage.path, "path",
               "a relative path without '.' and '..'");
   }
-  for (const std::string& user : in.has("users") ? in.words("users") : Words()) {
+  for (const std::string& user : saved.users) {
     const auto instance = parse_volume_user(user);
     in.expect(instance.has_value(), "users", "a list of instances such as shop.db.1");
     if (instance) row.users.push_back(*instance);
   }
-  row.has_driver = in.has("driver") && in.flag("driver");
   TRY_VOID(in.finish());
   return VolumeRows::value_type(key, std::move(row));
 }
@@ -125,31 +126,24 @@ core::Result<StackStateBackup> read_saved_state(const std::string& path, const s
   return state;
 }
 
-BackupJson saved_policy_object(const VolumePolicy& policy) {
-  BackupJson object = BackupJson::object();
+api::SavedPolicy saved_policy_message(const VolumePolicy& policy) {
   const BackupRule& rule = policy.backup;
-  if (rule.method != BackupMethod::unset) object["method"] = name_of(rule.method);
-  if (!rule.command.empty()) object["command"] = rule.command;
-  if (!rule.service.empty()) object["service"] = rule.service;
-  if (policy.quota_bytes) object["quota_bytes"] = *policy.quota_bytes;
-  return object;
+  api::SavedPolicy saved{
+      .command = rule.command, .service = rule.service, .quota_bytes = policy.quota_bytes};
+  if (rule.method != BackupMethod::unset) saved.method = name_of(rule.method);
+  return saved;
 }
 
-core::Result<VolumePolicy> read_saved_policy(const BackupJson& object, std::string place) {
-  FieldReader in(object, std::move(place));
-  VolumePolicy policy;
-  if (in.has("method")) {
-    const auto method = parse_backup_method(in.text("method"));
+core::Result<VolumePolicy> read_saved_policy(const api::SavedPolicy& saved, std::string place) {
+  FieldReader in(BackupJson::object(), std::move(place));
+  VolumePolicy policy{.backup = {.command = saved.command, .service = saved.service},
+                      .quota_bytes = saved.quota_bytes};
+  if (saved.method) {
+    const auto method = parse_backup_method(*saved.method);
     in.expect(method.has_value(), "method", "snapshot, stop, command or none");
     policy.backup.method = method.value_or(BackupMethod::unset);
   }
-  if (in.has("command")) policy.backup.command = in.words("command");
-  if (in.has("service")) policy.backup.service = in.text("service");
   in.expect(check_backup_rule(policy.backup).has_value(), "command", "valid for the method");
-  const BackupJson quota = in.field("quota_bytes");
-  if (!quota.is_null() && in.expect(quota.is_number_unsigned(), "quota_bytes", "a number")) {
-    policy.quota_bytes = quota.get<std::uint64_t>();
-  }
   TRY_VOID(in.finish());
   return policy;
 }
@@ -221,27 +215,20 @@ void open_seed_digests(VolumeTable& saved, const SecretBox& secrets) {
   }
 }
 
-BackupJson volumes_object(const VolumeTable& saved) {
-  BackupJson rows = BackupJson::array();
-  for (const auto& [key, row] : saved.rows) rows.push_back(saved_row_object(key, row));
-  BackupJson object{{"volumes", std::move(rows)}, {"aliases", saved.aliases}};
+api::SavedVolumes volumes_message(const VolumeTable& saved) {
+  api::SavedVolumes message{.aliases = saved.aliases};
+  for (const auto& [key, row] : saved.rows) message.volumes.push_back(saved_row_message(key, row));
   for (const auto& [name, policy] : saved.policies) {
-    object["policies"][name] = saved_policy_object(policy);
+    message.policies.emplace(name, saved_policy_message(policy));
   }
-  return object;
+  return message;
 }
 
-core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const std::string& place) {
-  FieldReader in(object, place);
-  const BackupJson rows = in.field("volumes");
-  const BackupJson aliases = in.has("aliases") ? in.field("aliases") : BackupJson::object();
-  const BackupJson policies = in.has("policies") ? in.field("policies") : BackupJson::object();
-  in.expect(policies.is_object(), "policies", "an object");
-  in.expect(rows.is_array(), "volumes", "a list");
-  in.expect(aliases.is_object(), "aliases", "an object");
-  TRY_VOID(in.finish());
+core::Result<VolumeTable> read_saved_volumes(const api::SavedVolumes& message,
+                                             const std::string& place) {
+  FieldReader in(BackupJson::object(), place);
   VolumeTable saved;
-  for (const BackupJson& one : rows) {
+  for (const api::SavedVolume& one : message.volumes) {
     const std::string row_place = fmt::format("{}, volume {}", place, saved.rows.size() + 1);
     TRY(const auto row, read_saved_row(one, row_place));
     const auto others = copies_of(saved, row.first.name);
@@ -251,14 +238,12 @@ core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const st
                       fmt::format("{}: '{}' is listed twice for one node, or with two paths",
                                   row_place, row.first.name));
   }
-  for (const auto& [address, name] : aliases.items()) {
-    const bool is_valid = is_saved_name(address) && name.is_string() &&
-                          !copies_of(saved, name.get<std::string>()).empty();
-    if (in.expect(is_valid, "aliases", "a map from addresses to the names of listed volumes")) {
-      saved.aliases[address] = name.get<std::string>();
-    }
+  saved.aliases = message.aliases.value_or(Texts());
+  for (const auto& [address, name] : saved.aliases) {
+    in.expect(is_saved_name(address) && !copies_of(saved, name).empty(), "aliases",
+              "a map from addresses to the names of listed volumes");
   }
-  for (const auto& [name, policy] : policies.items()) {
+  for (const auto& [name, policy] : message.policies) {
     in.expect(!copies_of(saved, name).empty(), "policies", "a map from listed volumes to objects");
     TRY(saved.policies[name],
         read_saved_policy(policy, fmt::format("{}, policy of {:.250}", place, name)));
@@ -269,7 +254,7 @@ core::Result<VolumeTable> read_volumes_object(const BackupJson& object, const st
 
 void write_volume_files(const Backup& backup, core::FileTree& files) {
   if (!backup.volumes.rows.empty()) {
-    files[kVolumesFile] = json_tree_file(volumes_object(backup.volumes));
+    files[kVolumesFile] = json_tree_file(core::json_of(volumes_message(backup.volumes)));
   }
   if (!backup.volume_backups.empty()) {
     files[kVolumeBackupsFile] = json_tree_file(BackupJson(backup.volume_backups));
@@ -287,8 +272,13 @@ void write_volume_files(const Backup& backup, core::FileTree& files) {
 
 core::Result<void> read_volume_files(const core::FileTree& files, Backup& backup) {
   if (const auto file = files.find(kVolumesFile); file != files.end()) {
-    TRY(backup.volumes,
-        read_volumes_object(core::json_or_null<BackupJson>(file->second.content), kVolumesFile));
+    const auto message =
+        core::read_request<api::SavedVolumes>(core::json_or_null<BackupJson>(file->second.content));
+    if (!message) {
+      return core::fail(core::Errc::corrupt,
+                        fmt::format("{}: {}", kVolumesFile, message.error().context));
+    }
+    TRY(backup.volumes, read_saved_volumes(*message, kVolumesFile));
   }
   if (const auto file = files.find(kVolumeBackupsFile); file != files.end()) {
     TRY(backup.volume_backups, read_saved_backup_settings(file->second.content));

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstddef>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 
+#include "containers/model/api/saved_volumes.h"
 #include "containers/model/backup/backup.h"
 
 namespace container {
@@ -25,11 +25,11 @@ void seal_seed_digests(VolumeTable& saved, const SecretBox& secrets);
 void open_seed_digests(VolumeTable& saved, const SecretBox& secrets);
 
 /// The content of volumes.json. `POST /v1/volumes` accepts the same object.
-nlohmann::ordered_json volumes_object(const VolumeTable& saved);
+api::SavedVolumes volumes_message(const VolumeTable& saved);
 
 /// The reverse. corrupt: names `place` and the value.
-core::Result<VolumeTable> read_volumes_object(const nlohmann::ordered_json& object,
-                                              const std::string& place);
+core::Result<VolumeTable> read_saved_volumes(const api::SavedVolumes& message,
+                                             const std::string& place);
 
 /// Adds volumes.json, volume-backups.json and each stack's state.json, where there is something to
 /// record.

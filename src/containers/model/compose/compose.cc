@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/core/nearest.h"
 #include "containers/model/compose/keys/configs.h"
 #include "containers/model/compose/keys/exceptions.h"
 #include "containers/model/compose/keys/keys.h"
@@ -22,7 +23,6 @@
 #include "containers/model/compose/project/loader.h"
 #include "containers/model/compose/rules.h"
 #include "containers/model/compose/service.h"
-#include "containers/model/compose/syntax/nearest.h"
 #include "containers/model/compose/syntax/plain_text.h"
 #include "containers/model/compose/syntax/yaml.h"
 #include "containers/model/state/names.h"
@@ -60,7 +60,7 @@ void read_stack_options(const Place& root) {
         reading.failover_defaults = read_truth(option);
       } else {
         const std::string_view meant =
-            nearest(option.key(), {"swarm", "compose_defaults", "failover_defaults"});
+            core::nearest(option.key(), {"swarm", "compose_defaults", "failover_defaults"});
         const std::string hint = meant.empty() ? "" : fmt::format(", or did you mean `{}`?", meant);
         option.say_of_key(Severity::warning, "this key is ignored: move it under a service" + hint);
       }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "containers/model/health/problem_kinds.h"
 #include "containers/model/network/floating_ip.h"
 #include "containers/model/network/host_routes.h"
 #include "containers/model/network/network_settings.h"
@@ -117,8 +118,8 @@ std::vector<SetSuspect> plan_suspects(const State& state, const ProbeTracker& tr
   return plan;
 }
 
-std::vector<std::string> network_warnings(const State& state) {
-  std::vector<std::string> warnings;
+cluster::Problems network_problems(const State& state) {
+  cluster::Problems found;
   const NetworkHealth health(state);
   const Ipv4 floating = state.network.settings.floating_ip;
   bool has_link = false;
@@ -130,42 +131,43 @@ std::vector<std::string> network_warnings(const State& state) {
           route.destination.overlaps(range) && route.destination.prefix <= range.prefix;
       if (!covers || !state.network.settings.is_enabled || is_overridden(state, node, route))
         continue;
-      warnings.push_back(
+      add(found, problem::kNetworkRange, node.name,
           fmt::format("no cluster network can be created, because the route to {} on node {} "
-                      "covers network.range "
-                      "({}); choose another range with `clouduler settings set network.range`",
+                      "covers network.range ({})",
                       text_of(route.destination), node.name, text_of(range)));
     }
     if (!node.is_reachable || state.network.networks.empty()) continue;
-    if (const std::string& problem = health.problem(id);
-        !problem.empty() && problem != kNotChecked) {
-      warnings.push_back(fmt::format("node {} gets no instances that use the cluster network: {}",
-                                     node.name, problem));
+    if (const std::string& why = health.problem(id); !why.empty() && why != kNotChecked) {
+      add(found, problem::kNodeNetwork, node.name,
+          fmt::format("node {} gets no instances that use the cluster network: {}", node.name,
+                      why));
     }
     for (const std::string& port : node.facts.network.blocked_ports) {
-      warnings.push_back(fmt::format(
-          "ingress port {} is not published on node {}, because another program there uses the "
-          "port; stop that program or publish another port",
-          port, node.name));
+      add(found, problem::kPortBlocked, node.name,
+          fmt::format(
+              "ingress port {} is not published on node {}, because another program there uses the "
+              "port",
+              port, node.name));
     }
   }
   if (floating != 0 && state.settings.fence_timeout_ms < kMinFenceTimeoutMs) {
-    warnings.push_back(
+    add(found, problem::kFloatingIp, "",
         fmt::format("the floating IP {} may be unavailable, because the kernel counts its lifetime "
-                    "in whole seconds; "
-                    "set failover.fence_timeout to 2s or more",
-                    ipv4_text(floating)));
+                    "in whole seconds",
+                    ipv4_text(floating)))
+        .remedy = "set failover.fence_timeout to 2s or more";
   }
   if (const std::string user = floating_ip_user(state); !user.empty()) {
-    warnings.push_back(floating_ip_conflict(state.network.floating.address, user));
+    add_warning(found, problem::kFloatingIp, "",
+                floating_ip_conflict(state.network.floating.address, user));
   }
   if (floating != 0 && !has_link) {
-    warnings.push_back(fmt::format(
-        "no node can hold the floating IP {}, because no node is directly connected to its subnet; "
-        "change network.floating_ip",
-        ipv4_text(floating)));
+    add(found, problem::kFloatingIp, "",
+        fmt::format("no node can hold the floating IP {}, because no node is directly connected to "
+                    "its subnet",
+                    ipv4_text(floating)));
   }
-  return warnings;
+  return found;
 }
 
 }  // namespace container

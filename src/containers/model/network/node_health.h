@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/problem.h"
 #include "containers/model/quorum/probe_tracker.h"
 #include "containers/model/state/command.h"
 #include "containers/model/state/state.h"
@@ -45,6 +46,6 @@ class NetworkHealth {
 std::vector<SetSuspect> plan_suspects(const State& state, const ProbeTracker& tracker);
 
 /// Problems of the cluster network that need an operator, one sentence each.
-std::vector<std::string> network_warnings(const State& state);
+cluster::Problems network_problems(const State& state);
 
 }  // namespace container

@@ -1,21 +1,14 @@
 #include "containers/model/rollout/run_watch.h"
 
-#include <fmt/format.h>
-
-#include <chrono>
 #include <utility>
 
+#include "containers/model/health/failure.h"
 #include "containers/model/placement/claim_rules.h"
 #include "containers/model/state/run_status.h"
 #include "containers/model/volumes/volume_placement.h"
 
 namespace container {
 namespace {
-
-// With the nodes' back-off, five attempts that fail at once take three seconds.
-constexpr std::uint32_t kFailedStarts = 5;
-// Long enough for a node's daemon or Docker to restart.
-constexpr core::Time kUnplacedTime = std::chrono::seconds(15);
 
 /// Whether both reports are of one container that has run without interruption.
 bool is_same_start(const Seen& before, const Seen& now) {
@@ -39,14 +32,15 @@ bool has_stopping_run(const State& state, const InstanceKey& key) {
 
 std::string failure_of(const InstanceRow& row, bool is_held_up, core::Time waited) {
   const Seen& seen = row.seen;
-  if (seen.state == RunState::unhealthy) return "fails its health check";
-  if (seen.state == RunState::failed ||
-      (seen.state == RunState::waiting && !seen.container.empty())) {
-    return fmt::format("exited with code {}", seen.exit_code);
-  }
-  if (is_held_up) return "";
-  if (start_failures(seen) >= kFailedStarts) return "cannot be started: " + seen.why;
-  return row.node == core::NodeId{} && waited >= kUnplacedTime ? "fits on no node" : "";
+  Symptoms symptoms{.has_exited = seen.state == RunState::failed ||
+                                  (seen.state == RunState::waiting && !seen.container.empty()),
+                    .is_unhealthy = seen.state == RunState::unhealthy,
+                    .start_failures = is_held_up ? 0 : start_failures(seen),
+                    .exit_code = seen.exit_code};
+  if (symptoms.start_failures > 0) symptoms.why = seen.why;
+  if (!is_held_up && row.node == core::NodeId{}) symptoms.unplaced_for = waited;
+  const std::optional<Failure> failure = find_failure(symptoms);
+  return failure ? failure->text : "";
 }
 
 }  // namespace

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "containers/model/health/problem_kinds.h"
+
 namespace container {
 
 bool should_resign(const State& state, core::NodeId leader) {
@@ -16,16 +18,14 @@ bool should_resign(const State& state, core::NodeId leader) {
   });
 }
 
-std::vector<std::string> disk_warnings(const State& state) {
-  std::vector<std::string> warnings;
+cluster::Problems disk_problems(const State& state) {
+  cluster::Problems found;
   for (const auto& [id, node] : state.nodes) {
     if (!node.facts.is_disk_full || !node.is_reachable) continue;
-    warnings.push_back(fmt::format(
-        "the disk of node {} is full, so the node gets no new work; free some space in Docker's "
-        "data directory and in the daemon's",
-        node.name));
+    add(found, problem::kDiskFull, node.name,
+        fmt::format("the disk of node {} is full, so the node gets no new work", node.name));
   }
-  return warnings;
+  return found;
 }
 
 }  // namespace container

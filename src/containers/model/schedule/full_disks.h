@@ -1,8 +1,6 @@
 #pragma once
 
-#include <string>
-#include <vector>
-
+#include "base/cluster/problem.h"
 #include "containers/model/state/state.h"
 
 namespace container {
@@ -12,6 +10,6 @@ namespace container {
 bool should_resign(const State& state, core::NodeId leader);
 
 /// A sentence for each node with a full disk.
-std::vector<std::string> disk_warnings(const State& state);
+cluster::Problems disk_problems(const State& state);
 
 }  // namespace container

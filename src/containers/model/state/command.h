@@ -12,6 +12,7 @@
 #include "base/core/time.h"
 #include "containers/model/drives/mount_row.h"
 #include "containers/model/network/network_commands.h"
+#include "containers/model/notifications/notification_state.h"
 #include "containers/model/registry/registry_login.h"
 #include "containers/model/rollout/rollout_commands.h"
 #include "containers/model/spec/service_spec.h"
@@ -402,7 +403,8 @@ using Command = std::variant<
     ReleaseRun, SetRegistryLogin, RemoveRegistryLogin, AttachMount, RequestFence, BeginFence,
     CompleteFence, ReleaseFencedClaims, ChangeVolumes, ReportVolumes, SetStopped, BeginVolumeJob,
     EndVolumeJob, AttemptVolumeJob, SettleVolume, SetCeph, SetVolumeBackupSettings, SetVolumePolicy,
-    CompleteVolumeBackup, FailVolumeBackup, ReportRetention>;
+    CompleteVolumeBackup, FailVolumeBackup, ReportRetention, SetWebhook, RemoveWebhook,
+    SetHeartbeat, RecordProblems, ReportDelivery>;
 
 }  // namespace container
 

@@ -40,6 +40,7 @@ inline constexpr EventType kEventTypes[] = {
      "a forced quorum recovery made node {node} the only voter; the cluster continues from that "
      "node's state",
      InBackup::yes},
+    {"heartbeat-changed", "the outgoing heartbeat was {}"},
     {"instance-completed", "{instance} {state} with exit code {exit_code}"},
     {"instance-failed", "{instance} {state} with exit code {exit_code}"},
     {"instance-moved", "an operator requested a move of {instance} to node {node}", InBackup::no,
@@ -89,6 +90,7 @@ inline constexpr EventType kEventTypes[] = {
      InBackup::yes},
     {"volume-removed", "volume {}", InBackup::yes},
     {"volume-replaced", "new data replaced volume {}", InBackup::yes},
+    {"webhook-changed", "webhook {webhook} was {}"},
 };
 
 /// Returns null for an event that only another release records.

@@ -57,5 +57,7 @@ inline constexpr auto kFullReports = since(11, "reporting full disks and crashes
 inline constexpr auto kBindRollback = since(11, "rolling back a relative bind");
 /// Read-only directories above compose::kMaxUploadBytes.
 inline constexpr auto kLargeUploads = since(11, "uploading more than 4 MiB of relative binds");
+/// State::notifications and its commands.
+inline constexpr auto kNotifications = since(11, "a webhook or a heartbeat");
 
 }  // namespace container::feature

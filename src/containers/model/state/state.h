@@ -15,6 +15,7 @@
 #include "base/core/time.h"
 #include "containers/model/drives/mount_row.h"
 #include "containers/model/network/network_state.h"
+#include "containers/model/notifications/notification_state.h"
 #include "containers/model/placement/claim.h"
 #include "containers/model/registry/registry_login.h"
 #include "containers/model/rollout/stack_version.h"
@@ -234,6 +235,7 @@ struct State {
   std::map<core::Index, VolumeJob> volume_jobs;
   CephRow ceph;
   VolumeBackups volume_backups;
+  Notifications notifications;
   std::map<std::string, core::Shared<StackGroups>> groups;  // Derived from `stacks`.
   bool operator==(const State&) const = default;
 };

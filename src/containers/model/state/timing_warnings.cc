@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/health/problem_kinds.h"
 
 namespace container {
 namespace {
@@ -22,25 +23,27 @@ std::string outlasts(const FailoverSettings& settings, const std::string& whose,
 
 }  // namespace
 
-std::vector<std::string> timing_warnings(const FailoverSettings& settings,
-                                         const std::map<std::string, StackRow>& stacks) {
-  std::vector<std::string> found;
+cluster::Problems timing_problems(const FailoverSettings& settings,
+                                  const std::map<std::string, StackRow>& stacks) {
+  cluster::Problems found;
   const auto is_long = [&](std::uint64_t grace_ms) {
     return settings.fence_timeout_ms + grace_ms >= settings.node_timeout_ms;
   };
   if (is_long(settings.stop_grace_ms)) {
-    found.push_back(outlasts(settings, "failover.stop_grace", settings.stop_grace_ms));
+    add(found, problem::kTiming, "",
+        outlasts(settings, "failover.stop_grace", settings.stop_grace_ms));
   }
   for (const auto& [stack, row] : stacks) {
     for (const auto& [name, service] : row.spec.services) {
       if (service.stop_grace_ms.value_or(0) <= settings.stop_grace_ms) continue;
       if (!is_long(*service.stop_grace_ms)) continue;
-      found.push_back(outlasts(settings, fmt::format("the stop_grace_period of {}.{}", stack, name),
-                               *service.stop_grace_ms));
+      add(found, problem::kTiming, fmt::format("{}.{}", stack, name),
+          outlasts(settings, fmt::format("the stop_grace_period of {}.{}", stack, name),
+                   *service.stop_grace_ms));
     }
   }
   if (settings.handover == Handover::prompt) {
-    found.push_back(
+    add(found, problem::kTiming, "failover.handover",
         "failover.handover is prompt, so two copies of a service may write to the same replicated "
         "drive for a while when a node is disconnected");
   }

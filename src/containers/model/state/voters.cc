@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "containers/model/health/problem_kinds.h"
+
 namespace container {
 namespace {
 
@@ -34,14 +36,15 @@ bool can_elect_without(const State& state, core::NodeId node) {
   return 2 * others.answering > others.all + 1;
 }
 
-std::vector<std::string> voter_warnings(const State& state) {
+cluster::Problems voter_problems(const State& state) {
   const auto votes = [](const auto& node) { return node.second.role == NodeRole::voter; };
   const auto voters = std::count_if(state.nodes.begin(), state.nodes.end(), votes);
   if (voters == 0 || voters % 2 == 1) return {};
-  return {
+  return {make_problem(
+      problem::kEvenVoters, "",
       fmt::format("the cluster has an even number of voters ({}). Losing {} of them breaks the "
-                  "quorum and stops all containers, just as with {}; add a voter or demote one",
-                  voters, voters / 2, voters - 1)};
+                  "quorum and stops all containers, just as with {}",
+                  voters, voters / 2, voters - 1))};
 }
 
 }  // namespace container

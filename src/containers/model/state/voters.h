@@ -1,8 +1,6 @@
 #pragma once
 
-#include <string>
-#include <vector>
-
+#include "base/cluster/problem.h"
 #include "containers/model/state/state.h"
 
 namespace container {
@@ -17,6 +15,6 @@ bool can_elect_without(const State& state, core::NodeId node);
 
 /// What is allowed and yet unwise: an even number of voters (rule Q47). A sentence each, for the
 /// log, the API and the page.
-std::vector<std::string> voter_warnings(const State& state);
+cluster::Problems voter_problems(const State& state);
 
 }  // namespace container

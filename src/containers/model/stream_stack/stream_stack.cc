@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/core/encoding/duration.h"
 #include "base/core/encoding/number.h"
 
 namespace container::stream_stack {
@@ -17,6 +18,9 @@ constexpr std::size_t kMaxBucketName = 63;  // S3's rule.
 constexpr std::size_t kMaxStackName = 40;   // Leaves room for the names of one-off runs.
 constexpr std::size_t kMaxHostName = 253;
 constexpr std::size_t kMaxImageName = 400;
+constexpr std::size_t kMaxBackupLocation = 1024;  // The limit of `admin backup`.
+constexpr std::uint64_t kMinBackupPeriodMs = 60'000;
+constexpr std::uint64_t kMaxBackupPeriodMs = kMinBackupPeriodMs * 60 * 24 * 365;
 constexpr std::size_t kMarkerDigits = 16;
 constexpr std::string_view kMarkerKey = "x-streams-project: ";
 constexpr const char* kPostgresWal = "postgres://postgres@postgres/wal?sslmode=disable";
@@ -150,6 +154,63 @@ core::Result<Plan> plan_addresses(const Options& options, const Cluster& cluster
   return plan;
 }
 
+core::Result<void> check_backup_options(const Options& options) {
+  const std::string& to = options.backup_to;
+  const bool is_valid =
+      to.empty() || to == "none" ||
+      (to.starts_with('/') && to.size() > 1 && is_plain(to, "._-/", kMaxBackupLocation)) ||
+      (to.starts_with("s3://") && is_plain(to, "._-/:?&=%", kMaxBackupLocation));
+  if (!is_valid) {  // The message omits the value, which may have a password.
+    return core::fail(Errc::invalid,
+                      "--backup-to must be none, s3://BUCKET/PREFIX without credentials, or an "
+                      "absolute path of letters, digits, dots, underscores and hyphens");
+  }
+  for (const auto& [flag, text] : {std::pair("backup-every", options.backup_every),
+                                   std::pair("backup-retention", options.backup_retention)}) {
+    const std::uint64_t ms = core::parse_duration_ms(text).value_or(0);
+    if (text.empty() || (ms >= kMinBackupPeriodMs && ms <= kMaxBackupPeriodMs)) continue;
+    return core::fail(Errc::invalid,
+                      fmt::format("--{} {}: must be a duration from 1m to 365d", flag, text));
+  }
+  return {};
+}
+
+/// Adds the variables of the services `monitor` and `backup`.
+core::Result<void> plan_clients(const Options& options, const Project& project, Plan& plan) {
+  const std::string& to = options.backup_to;
+  plan.is_compose_old =
+      project.compose && project.compose->find("STREAMS_ADMIN_ENDPOINTS") == std::string::npos;
+  if (plan.is_compose_old) return {};
+  Variables& set = plan.variables;
+  const bool is_bucket = to.starts_with("s3://");
+  set["STREAMS_BACKUP_URL"] = to.empty() ? stored(project, "STREAMS_BACKUP_URL") : "";
+  set["STREAMS_BACKUP_DIRECTORY"] = to.empty() ? stored(project, "STREAMS_BACKUP_DIRECTORY") : "";
+  if (is_bucket) set["STREAMS_BACKUP_URL"] = to;
+  if (to.starts_with('/')) set["STREAMS_BACKUP_DIRECTORY"] = to;
+  const bool backs_up =
+      !set["STREAMS_BACKUP_URL"].empty() || !set["STREAMS_BACKUP_DIRECTORY"].empty();
+  if (options.changes_backup() && to != "none" && !backs_up) {
+    return core::fail(Errc::invalid, "the stack has no scheduled backup; add --backup-to");
+  }
+  plan.backup_credentials = options.backup_credentials;
+  const std::string& keys =
+      plan.backup_credentials.empty() ? project.backup_credentials : plan.backup_credentials;
+  if ((is_bucket || !plan.backup_credentials.empty()) &&
+      keys.find("[default]") == std::string::npos) {
+    return core::fail(Errc::invalid,
+                      "a backup to a bucket needs --backup-credentials, with an AWS credentials "
+                      "file that has the profile [default]");
+  }
+  if (!options.backup_every.empty()) set["STREAMS_BACKUP_EVERY"] = options.backup_every;
+  if (!options.backup_retention.empty()) set["STREAMS_BACKUP_RETENTION"] = options.backup_retention;
+  const bool has_nodes = set["STREAMS_REPLICAS"] != "0";
+  set["STREAMS_MONITOR_REPLICAS"] = has_nodes ? "1" : "0";
+  set["STREAMS_BACKUP_REPLICAS"] = has_nodes && backs_up ? "1" : "0";
+  set["STREAMS_ADMIN_ENDPOINTS"] =
+      fmt::format("https://{}:9090", fmt::join(plan.hosts, ":9090,https://"));
+  return {};
+}
+
 }  // namespace
 
 bool is_bucket_name(std::string_view name) {
@@ -183,7 +244,7 @@ core::Result<void> check_options(const Options& options) {
                                                  "address or a host name, and without a port",
                                                  entry));
   }
-  return {};
+  return check_backup_options(options);
 }
 
 std::string database_path(const std::string& name) {
@@ -203,6 +264,7 @@ core::Result<Plan> plan_project(const Options& options, const Cluster& cluster,
                                   replicas, cluster.nodes.size()));
   }
   plan.variables["STREAMS_REPLICAS"] = replicas;
+  TRY_VOID(plan_clients(options, project, plan));
   plan.variables["STREAMS_DRIVE"] = cluster.drive;
   if (!options.wal.empty()) {
     plan.variables["STREAMS_WAL"] = options.wal == "s3" ? "" : kPostgresWal;

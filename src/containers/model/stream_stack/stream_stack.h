@@ -28,6 +28,14 @@ struct Options {
   std::string wal = {};  // `s3` or `postgres`.
   std::optional<std::uint64_t> replicas = {};
   std::vector<std::string> advertise = {};  // NODE=HOST.
+  std::string backup_to = {};               // An absolute path, an s3:// URL or `none`.
+  std::string backup_every = {};
+  std::string backup_retention = {};
+  std::string backup_credentials = {};  // The content of an AWS credentials file.
+
+  bool changes_backup() const {
+    return !(backup_to + backup_every + backup_retention + backup_credentials).empty();
+  }
 };
 
 struct Node {
@@ -56,6 +64,7 @@ struct Project {
   Variables variables = {};
   std::string password_fingerprint = {};  // Empty if the directory has no PostgreSQL password.
   bool has_admin_token = false;
+  std::string backup_credentials = {};
 };
 
 struct Bucket {
@@ -66,9 +75,11 @@ struct Bucket {
 };
 
 struct Plan {
-  Variables variables;             // To set in .env.
-  std::vector<std::string> hosts;  // At which clients reach the nodes.
-  bool builds_image = false;       // `variables` then lacks STREAMS_IMAGE.
+  Variables variables;                  // To set in .env.
+  std::vector<std::string> hosts;       // At which clients reach the nodes.
+  bool builds_image = false;            // `variables` then lacks STREAMS_IMAGE.
+  bool is_compose_old = false;          // compose.yaml lacks the services `monitor` and `backup`.
+  std::string backup_credentials = {};  // Empty: the file stays.
 };
 
 /// Whether the cluster's storage accepts this name for a bucket.

@@ -10,6 +10,7 @@
 #include "base/core/future_time.h"
 #include "base/core/path.h"
 #include "containers/model/drives/mounts.h"
+#include "containers/model/health/problem_kinds.h"
 #include "containers/model/spec/short_list.h"
 #include "containers/model/storage/ceph_facts.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -230,7 +231,7 @@ BackupStatus backup_status_of(const State& state, const VolumeKey& key, core::Wa
   return status;
 }
 
-Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
+cluster::Problems volume_backup_problems(const State& state, core::WallMs now_ms) {
   if (state.volume_backups.settings.repository.empty()) return {};
   std::map<BackupHealth, Words> names;
   std::string first_problem;
@@ -246,39 +247,37 @@ Words volume_backup_warnings(const State& state, core::WallMs now_ms) {
       first_problem = status.record.problem;
     }
   }
-  Words warnings;
-  const auto warn = [&](BackupHealth health, const char* problem, const std::string& rest) {
+  cluster::Problems found;
+  const auto warn = [&](BackupHealth health, const cluster::ProblemKind& kind, const char* what) {
     if (!names.contains(health)) return;
-    warnings.push_back(
-        fmt::format("{}: {}; {}", problem, warned_volumes_text(names.at(health)), rest));
+    add(found, kind, "", fmt::format("{}: {}", what, warned_volumes_text(names.at(health))));
   };
-  warn(BackupHealth::failed, "the latest backup of these volumes failed",
-       "first error: " + first_problem);
-  warn(BackupHealth::overdue, "the backup of these volumes is overdue",
-       "see `clouduler volume backup-status` and `clouduler volume jobs`");
-  warn(BackupHealth::incomplete, "the backup of these volumes lacks an image's VOLUME inside them",
-       "`clouduler stack ps` names the remedy");
-  warn(BackupHealth::paused, "backups are paused for these volumes",
-       "run `clouduler volume restore NAME`, or `clouduler volume backup-resume NAME` to back up "
-       "the present data");
-  warn(BackupHealth::unset, "these volumes are not backed up",
-       "choose stop, command or none with `clouduler volume backup-method`");
+  warn(BackupHealth::failed, problem::kVolumeBackupFailed,
+       "the latest backup of these volumes failed");
+  if (!found.empty()) found.back().text += "; first error: " + first_problem;
+  warn(BackupHealth::overdue, problem::kVolumeBackupOverdue,
+       "the backup of these volumes is overdue");
+  warn(BackupHealth::incomplete, problem::kVolumeBackupIncomplete,
+       "the backup of these volumes lacks an image's VOLUME inside them");
+  warn(BackupHealth::paused, problem::kVolumeBackupPaused, "backups are paused for these volumes");
+  warn(BackupHealth::unset, problem::kVolumeBackupUnset, "these volumes are not backed up");
   if (!misdated.empty()) {
-    warnings.push_back(fmt::format(
-        "the latest backup of these volumes is dated in the future: {}; check the nodes' clocks",
-        warned_volumes_text(std::move(misdated))));
+    add(found, problem::kVolumeBackupMisdated, "",
+        "the latest backup of these volumes is dated in the future: " +
+            warned_volumes_text(std::move(misdated)));
   }
   const std::string& repository = state.volume_backups.settings.repository;
   if (state.ceph.exists() && core::is_within(repository, kCephDrivePath)) {
-    warnings.push_back(fmt::format(
-        "the backup repository {} is on the cluster's own storage, and would be lost with it; "
-        "choose one outside the cluster with `clouduler volume backup-setup`",
-        repository));
+    add(found, problem::kVolumeBackupInside, "",
+        fmt::format(
+            "the backup repository {} is on the cluster's own storage, and would be lost with it",
+            repository));
   }
-  if (const std::string& problem = state.volume_backups.retention_problem; !problem.empty()) {
-    warnings.push_back("old volume backups could not be removed: " + problem);
+  if (const std::string& error = state.volume_backups.retention_problem; !error.empty()) {
+    add(found, problem::kVolumeBackupRetention, "",
+        "old volume backups could not be removed: " + error);
   }
-  return warnings;
+  return found;
 }
 
 }  // namespace container

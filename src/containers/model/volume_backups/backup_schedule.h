@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/problem.h"
 #include "containers/model/state/state.h"
 
 namespace container {
@@ -68,6 +69,6 @@ BackupStatus backup_status_of(const State& state, const VolumeKey& key, core::Wa
 Words incomplete_backup_warnings(const State& state, const VolumeJob& job);
 
 /// Names the volumes whose backups have failed, are overdue, are paused or lack a method.
-Words volume_backup_warnings(const State& state, core::WallMs now_ms);
+cluster::Problems volume_backup_problems(const State& state, core::WallMs now_ms);
 
 }  // namespace container

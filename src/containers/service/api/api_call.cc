@@ -3,26 +3,26 @@
 #include <utility>
 
 #include "containers/service/api/asked.h"
+#include "containers/service/modules/health/health_module.h"
 
 namespace drivers {
 namespace {
 
-ports::Task<ApiMoment> capture_moment(const ContainerService& service,
-                                      const ports::Timers& timers) {
-  co_return moment_of(service, timers);
+ports::Task<ApiMoment> capture_moment(const ContainerService& service, const ports::Timers& timers,
+                                      const HealthModule* health) {
+  ApiMoment moment = moment_of(service, timers);
+  if (health != nullptr) moment.judges = health->judges();
+  co_return moment;
 }
 
 }  // namespace
 
-core::Result<bool> ApiCall::parse_change() {
-  TRY(body, body_object(exchange.request().body, max_body_bytes));
-  TRY(const bool is_dry, flag_in(body, "dry_run", false));
-  body.erase("dry_run");
-  return is_dry;
+core::Result<ApiJson> ApiCall::read_object() const {
+  return body_object(exchange.request().body, max_body_bytes);
 }
 
 ports::Task<ApiMoment> ApiCall::moment() const {
-  return ports::run_on(logic, capture_moment(service, timers));
+  return ports::run_on(logic, capture_moment(service, timers, options.modules.health));
 }
 
 ports::Task<core::Result<std::uint64_t>> ApiCall::propose(container::Command command,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/drivers/metrics_text.h"
+#include "base/drivers/router/typed_handler.h"
 #include "base/ports/concurrency.h"
 #include "base/ports/http.h"
 #include "base/ports/timers.h"
@@ -51,12 +52,16 @@ struct ApiCall {
   std::uint64_t max_body_bytes;
   std::string name;   // The decoded value of the pattern's parameter.
   std::string query;  // Still percent-encoded.
-  ApiJson body = {};  // Set by parse_change().
   /// The compose parser's messages. They are added to the response, even to an error.
   ApiJson diagnostics = ApiJson::array();
 
-  /// Parses the request's JSON object into `body`. Removes the field `dry_run` and returns it.
-  core::Result<bool> parse_change();
+  /// Parses the request's body. Only for the connection's thread.
+  template <class Request>
+  core::Result<Request> read() const {
+    TRY(ApiJson json, read_object());
+    return read_body<Request>(std::move(json));
+  }
+  core::Result<ApiJson> read_object() const;
 
   /// Runs `work` on the worker thread, so that a large request does not delay the logic thread.
   /// The caller waits, so `work` can capture by reference.

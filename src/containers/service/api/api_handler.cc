@@ -59,9 +59,7 @@ ports::Task<void> ContainerApi::serve(RouteCall route, Read handler) {
 ports::Task<void> ContainerApi::serve(RouteCall route, Operation handler) {
   ApiCall call = call_of(route);
   if (route.match.route->max_body_bytes != http::kNoBody) {
-    const auto is_dry_run = call.parse_change();
-    if (!is_dry_run) co_return route.fail(is_dry_run.error());
-    if (*is_dry_run) co_return route.refuse_dry_run();
+    if (const auto body = call.read_object(); !body) co_return route.fail(body.error());
   }
   const JsonResult result = co_await ports::run_on(logic_, handler(call));
   route.respond(result);

@@ -17,7 +17,7 @@ class ContainerApi final : public ports::HttpHandler {
 
   /// Formats an immutable view on the connection's thread, so that it cannot delay a failover.
   using Read = core::Result<ApiJson> (*)(const ApiMoment&, const ApiCall&);
-  /// Its task runs on the logic thread. It gets the parsed body, and never a dry run.
+  /// Its task runs on the logic thread. The fields of the body are ignored.
   using Operation = ApiTask (*)(ApiCall&);
   /// Parses the body itself on the connection's thread, and returns the task for the logic thread.
   using Parser = core::Result<ApiTask> (*)(ApiCall&);

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
 #include "base/http/target.h"
@@ -12,25 +10,6 @@ namespace drivers {
 
 using core::Errc;
 using core::fail;
-
-core::Result<std::optional<std::string>> text_in(const ApiJson& asked, const std::string& name) {
-  const auto found = asked.find(name);
-  if (found == asked.end() || found->is_null()) return std::nullopt;
-  if (!found->is_string()) return fail(Errc::invalid, fmt::format("'{}' must be a string", name));
-  return found->get<std::string>();
-}
-
-core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback) {
-  const auto found = asked.find(name);
-  if (found == asked.end() || found->is_null()) return fallback;
-  if (found->is_boolean()) return found->get<bool>();
-  return core::fail(core::Errc::invalid, fmt::format("'{}' must be true or false", name));
-}
-
-bool is_text_list(const ApiJson& json) {
-  return json.is_array() && std::all_of(json.begin(), json.end(),
-                                        [](const ApiJson& item) { return item.is_string(); });
-}
 
 core::Result<ApiJson> body_object(const std::string& body, std::size_t max_bytes) {
   if (body.empty()) return ApiJson::object();
@@ -46,19 +25,6 @@ core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, c
   if (value && *value <= most) return value;
   return core::fail(core::Errc::invalid,
                     fmt::format("{} must be a number from 0 to {}", name, most));
-}
-
-core::Result<void> check_names(const ApiJson& asked, std::initializer_list<const char*> names) {
-  for (const auto& [name, value] : asked.items()) {
-    bool is_known = false;
-    for (const char* known : names) is_known = is_known || name == known;
-    if (is_known) continue;
-    std::string all;
-    for (const char* known : names) all += (all.empty() ? "" : ", ") + std::string(known);
-    return fail(Errc::invalid,
-                fmt::format("unknown field '{}'; the valid fields are {}", name, all));
-  }
-  return {};
 }
 
 core::Error refusal(cmdlog::Verdict verdict, const std::string& what) {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <initializer_list>
 #include <optional>
 #include <string>
 
@@ -12,14 +11,6 @@
 namespace drivers {
 
 // What the bodies of requests have in common.
-
-/// The text at `name`; none if it is not given. invalid: it is no text.
-core::Result<std::optional<std::string>> text_in(const ApiJson& asked, const std::string& name);
-
-/// The boolean field `name`, or `fallback` if it is absent.
-core::Result<bool> flag_in(const ApiJson& asked, const char* name, bool fallback);
-
-bool is_text_list(const ApiJson& json);
 
 /// A compose file, 1 MiB of single files and 4 MiB of binds, with a third added by base64.
 inline constexpr std::size_t kMaxApiBodyBytes = 10 << 20;
@@ -34,9 +25,6 @@ core::Result<ApiJson> body_object(const std::string& body,
 /// A number in a query; none if it is absent. invalid: it is not a number from 0 to `most`.
 core::Result<std::optional<std::uint64_t>> number_in(const std::string& query, const char* name,
                                                      std::uint64_t most);
-
-/// invalid: something else than `names` is given. Nobody may believe that it had an effect.
-core::Result<void> check_names(const ApiJson& asked, std::initializer_list<const char*> names);
 
 /// A refusal of the log in words. `what` begins them.
 core::Error refusal(cmdlog::Verdict verdict, const std::string& what);

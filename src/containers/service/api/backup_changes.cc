@@ -2,14 +2,17 @@
 
 #include <utility>
 
+#include "base/core/identity.h"
 #include "base/ports/concurrency.h"
-#include "containers/service/api/asked.h"
-#include "containers/service/api/backup_request.h"
+#include "containers/model/backup/backup_url.h"
 
 namespace drivers {
 namespace {
 
+using container::BackupPlace;
 using container::BackupRow;
+using container::Credential;
+using container::RemoteKind;
 using core::Errc;
 using core::fail;
 
@@ -29,9 +32,65 @@ const char* state_of(const BackupRow& row) {
   return row.saved == row.changed ? "saved" : "waiting";
 }
 
-ApiJson recovery_key_json(const container::RecoveryKey& key) {
-  if (key.public_key.empty()) return nullptr;
-  return ApiJson{{"public_key", key.public_key}, {"made_at", time_json(key.made_ms)}};
+/// Checks that the credentials suit that kind of remote.
+core::Result<void> check_access(const BackupPlace& place, RemoteKind kind) {
+  if (kind == RemoteKind::ssh && place.kind != Credential::ssh_key) {
+    return fail(
+        Errc::invalid,
+        "an SSH URL requires 'ssh_key' (--ssh-key-file), a private key without a passphrase");
+  }
+  if (kind == RemoteKind::ssh && !place.host_key.starts_with("SHA256:")) {
+    return fail(Errc::invalid,
+                "an SSH URL requires 'host_key' (--host-key) to verify the server; get the "
+                "SHA256:... fingerprint with `ssh-keyscan HOST | ssh-keygen -lf -`");
+  }
+  if (kind != RemoteKind::ssh && (place.kind == Credential::ssh_key || !place.host_key.empty())) {
+    return fail(Errc::invalid, "'ssh_key' and 'host_key' are valid only with an SSH URL");
+  }
+  if (kind != RemoteKind::https && place.kind == Credential::password) {
+    return fail(Errc::invalid, "'password' is valid only with an HTTPS URL");
+  }
+  return {};
+}
+
+core::Result<void> take_credential(const api::BackupTarget& target, const BackupPlace& present,
+                                   const container::SecretBox& secrets, BackupPlace& place) {
+  const std::optional<std::string>& key = target.ssh_key;
+  const std::optional<std::string>& password = target.password;
+  if (key && password) return fail(Errc::invalid, "specify 'ssh_key' or 'password', not both");
+  if (key || password) {
+    place.kind = key ? Credential::ssh_key : Credential::password;
+    place.credential = secrets.seal(container::kCredentialPlace, key ? *key : *password);
+  } else if (place.url == present.url) {
+    place.kind = present.kind;
+    place.credential = present.credential;
+  }
+  return {};
+}
+
+/// Encrypts the credential. An omitted one keeps its `present` value only if the URL is the same,
+/// so that no caller can have it sent to another host.
+core::Result<BackupPlace> read_backup_request(const api::BackupTarget& target,
+                                              const BackupPlace& present,
+                                              const container::SecretBox& secrets) {
+  TRY(const RemoteKind kind, container::check_backup_url(target.url));
+  BackupPlace place;
+  place.url = target.url;
+  place.branch = target.branch.value_or("main");
+  TRY_VOID(container::check_branch_name(place.branch));
+  const bool is_same = place.url == present.url;
+  place.host_key = target.host_key.value_or(is_same ? present.host_key : "");
+  place.after = target.after.value_or(is_same ? present.after : "");
+  if (!place.after.empty() && !core::parse_cluster_identity(place.after)) {
+    return fail(Errc::invalid, "'after' must be a cluster ID of 32 hexadecimal digits");
+  }
+  TRY_VOID(take_credential(target, present, secrets, place));
+  TRY_VOID(check_access(place, kind));
+  return place;
+}
+
+api::RecoveryKey describe_recovery_key(const container::RecoveryKey& key) {
+  return {.public_key = key.public_key, .made_at = time_text(key.made_ms)};
 }
 
 /// Returns the new version of the configuration.
@@ -45,50 +104,51 @@ ports::Task<core::Result<std::uint64_t>> propose_backup(const ApiCall& call,
 
 }  // namespace
 
-ApiJson backup_json(const container::State& state) {
+api::Backup git_backup_status(const container::State& state) {
   const BackupRow& row = state.backup;
-  const bool is_off = row.place.url.empty();
-  ApiJson incomplete = ApiJson::array();
+  const bool is_behind = !row.place.url.empty() && row.saved != row.changed;
+  api::Backup backup{.state = state_of(row),
+                     .url = unless_empty(row.place.url),
+                     .branch = unless_empty(row.place.branch),
+                     .credentials = name_of(row.place.kind),
+                     .host_key = unless_empty(row.place.host_key),
+                     .after = unless_empty(row.place.after),
+                     .commit = unless_empty(row.commit),
+                     .saved_at = time_text(row.saved_ms),
+                     .tried_at = time_text(row.tried_ms),
+                     .problem = unless_empty(row.problem),
+                     .changed_at = time_text(is_behind ? row.changed_ms : 0)};
   for (const auto& [name, stack] : state.stacks) {
     if (stack.cause.kind == container::DeployCause::Kind::run) continue;  // Never backed up.
-    if (!stack.inputs) incomplete.push_back(name);
+    if (!stack.inputs) backup.incomplete.push_back(name);
   }
-  return ApiJson{{"state", state_of(row)},
-                 {"url", text_or_null(row.place.url)},
-                 {"branch", text_or_null(row.place.branch)},
-                 {"credentials", name_of(row.place.kind)},
-                 {"host_key", text_or_null(row.place.host_key)},
-                 {"after", text_or_null(row.place.after)},
-                 {"commit", text_or_null(row.commit)},
-                 {"saved_at", time_json(row.saved_ms)},
-                 {"tried_at", time_json(row.tried_ms)},
-                 {"problem", text_or_null(row.problem)},
-                 {"changed_at",
-                  time_json(is_off || row.saved == row.changed ? core::WallMs{0} : row.changed_ms)},
-                 {"incomplete", std::move(incomplete)},
-                 {"recovery_key", recovery_key_json(state.recovery)}};
+  if (!state.recovery.public_key.empty())
+    backup.recovery_key = describe_recovery_key(state.recovery);
+  return backup;
 }
 
-ApiTask configure_git_backup(ApiCall& call) {
+ports::Task<core::Result<api::Backup>> configure_git_backup(ApiCall& call,
+                                                            api::BackupTarget target) {
   const container::StatePtr view = call.service.view();
   CO_TRY(container::BackupPlace place,
-         read_backup_request(call.body, view->backup.place, call.options.secrets));
+         read_backup_request(target, view->backup.place, call.options.secrets));
   if (view->recovery.public_key.empty()) {
     co_return fail(Errc::conflict,
                    "the cluster has no recovery key, which is needed to restore a backup; create "
                    "one with `clouduler recovery-key create`");
   }
   CO_TRY_VOID(co_await propose_backup(call, std::move(place)));
-  co_return backup_json(*call.service.view());
+  co_return git_backup_status(*call.service.view());
 }
 
-ApiTask turn_off_git_backup(ApiCall& call) {
+ports::Task<core::Result<api::Backup>> turn_off_git_backup(ApiCall& call) {
   const container::BackupPlace none;
   CO_TRY_VOID(co_await propose_backup(call, none));
-  co_return backup_json(*call.service.view());
+  co_return git_backup_status(*call.service.view());
 }
 
-ApiTask run_git_backup(ApiCall& call) {
+ports::Task<core::Result<api::Backup>> run_git_backup(ApiCall& call,
+                                                      http::IgnoredFields /*request*/) {
   container::StatePtr view = call.service.view();
   if (view->backup.place.url.empty()) {
     co_return fail(Errc::conflict,
@@ -104,20 +164,18 @@ ApiTask run_git_backup(ApiCall& call) {
     if (first.index() == 1) break;
   }
   view = call.service.view();
-  ApiJson response = backup_json(*view);
-  response["checked"] = view->backup.tried >= asked;
+  api::Backup response = git_backup_status(*view);
+  response.checked = view->backup.tried >= asked;
   co_return response;
 }
 
-ApiTask set_recovery_key(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {"public_key"}));
-  CO_TRY(const auto public_key, text_in(call.body, "public_key"));
-  if (!public_key) co_return fail(Errc::invalid, R"(the body must be {"public_key": TEXT})");
-  CO_TRY(container::RecoveryKey key, call.options.seal_keys(*public_key));
+ports::Task<core::Result<api::RecoveryKey>> set_recovery_key(ApiCall& call,
+                                                             api::NewRecoveryKey request) {
+  CO_TRY(container::RecoveryKey key, call.options.seal_keys(request.public_key));
   key.made_ms = call.timers.wall_now();
   container::Command command = container::SetRecoveryKey{.key = std::move(key)};
   CO_TRY_VOID(co_await call.propose(std::move(command), "the recovery key"));
-  co_return recovery_key_json(call.service.view()->recovery);
+  co_return describe_recovery_key(call.service.view()->recovery);
 }
 
 }  // namespace drivers

@@ -21,7 +21,6 @@
 #include "containers/model/state/features.h"
 #include "containers/model/state/first_start.h"
 #include "containers/model/state/format.h"
-#include "containers/service/api/asked.h"
 #include "containers/service/api/deploy/compose_defaults.h"
 #include "containers/service/api/deploy/deploy_options.h"
 #include "containers/service/api/deploy/docker_options.h"
@@ -122,32 +121,14 @@ void fit_format_level(const container::State& state, const std::string& stack,
   drop(container::feature::kExposedPorts, "`expose` and `nocopy`");
 }
 
-/// The fields of a request that replace the cluster's network settings.
-struct NetworkOverrides {
-  std::optional<bool> is_enabled;
-  std::optional<std::set<std::string>> ingress_ports;
-};
-
-core::Result<NetworkOverrides> network_overrides_in(const ApiJson& asked) {
-  NetworkOverrides overrides;
-  if (const auto given = asked.find("cluster_network"); given != asked.end()) {
-    if (!given->is_boolean()) return fail(Errc::invalid, "'cluster_network' must be true or false");
-    overrides.is_enabled = given->get<bool>();
-  }
-  const auto ports = asked.find("ingress_ports");
-  if (ports == asked.end()) return overrides;
-  if (!is_text_list(*ports) || ports->size() > container::compose::kMostPorts) {
+core::Result<void> set_ingress_ports(const api::Strings& ports, container::StackSpec& spec) {
+  if (ports.size() > container::compose::kMostPorts) {
     return fail(
         Errc::invalid,
         fmt::format("'ingress_ports' must be a list of at most {} strings such as \"80/tcp\"",
                     container::compose::kMostPorts));
   }
-  overrides.ingress_ports = ports->get<std::set<std::string>>();
-  return overrides;
-}
-
-core::Result<void> set_ingress_ports(const std::set<std::string>& ingress,
-                                     container::StackSpec& spec) {
+  const std::set<std::string> ingress(ports.begin(), ports.end());
   std::set<std::string> unused = ingress;
   for (auto& [name, service] : spec.services) {
     for (container::PublishedPort& port : service.ports) {
@@ -165,11 +146,11 @@ core::Result<void> set_ingress_ports(const std::set<std::string>& ingress,
 /// Calls choose_network() with the request's overrides, within the cluster's format level.
 core::Result<container::NetworkChoice> choose_requested_network(const container::State& state,
                                                                 const std::string& stack,
-                                                                const NetworkOverrides& overrides,
+                                                                const api::Deploy& asked,
                                                                 container::StackSpec& spec) {
-  if (overrides.ingress_ports) TRY_VOID(set_ingress_ports(*overrides.ingress_ports, spec));
+  if (asked.ingress_ports) TRY_VOID(set_ingress_ports(*asked.ingress_ports, spec));
   const bool is_enabled = state.cluster.supports(container::feature::kClusterNetwork) &&
-                          overrides.is_enabled.value_or(state.network.settings.is_enabled);
+                          asked.cluster_network.value_or(state.network.settings.is_enabled);
   if (is_enabled == state.network.settings.is_enabled) return choose_network(state, stack, spec);
   container::State changed = state;
   changed.network.settings.is_enabled = is_enabled;
@@ -181,13 +162,14 @@ std::string report_message(const container::compose::Message& message, ApiJson* 
   std::string formatted = text_of(message);
   if (diagnostics == nullptr) return formatted;
   const bool is_error = message.severity == container::compose::Severity::error;
-  diagnostics->push_back(ApiJson{{"severity", is_error ? "error" : "warning"},
-                                 {"file", message.file},
-                                 {"line", message.line},
-                                 {"column", message.column},
-                                 {"path", message.path},
-                                 {"text", message.text},
-                                 {"formatted", formatted}});
+  diagnostics->push_back(
+      core::json_of(api::Diagnostic{.severity = is_error ? "error" : "warning",
+                                    .file = message.file,
+                                    .line = static_cast<std::uint64_t>(message.line),
+                                    .column = static_cast<std::uint64_t>(message.column),
+                                    .path = message.path,
+                                    .text = message.text,
+                                    .formatted = formatted}));
   return formatted;
 }
 
@@ -248,12 +230,11 @@ std::string cluster_network_hint(const container::State& state, const std::strin
 /// Chooses the networks and port modes of `parsed.spec`. Returns the parser's warnings that apply
 /// to that choice, followed by the warnings about the choice itself.
 core::Result<std::vector<std::string>> settle_stack_networks(
-    const container::State& state, const std::string& stack, const ApiJson& asked,
+    const container::State& state, const std::string& stack, const api::Deploy& asked,
     container::compose::ParsedStack& parsed, ApiJson* diagnostics) {
-  TRY(const NetworkOverrides overrides, network_overrides_in(asked));
-  TRY(const auto choice, choose_requested_network(state, stack, overrides, parsed.spec));
+  TRY(const auto choice, choose_requested_network(state, stack, asked, parsed.spec));
   std::vector<std::string> warnings;
-  bool needs_hint = overrides.is_enabled == true;
+  bool needs_hint = asked.cluster_network == true;
   for (const auto& message : parsed.messages) {
     auto warning = applicable_warning(message, parsed.spec, state.nodes.size());
     if (!warning) continue;
@@ -299,29 +280,23 @@ std::string error_lines(const container::compose::ParsedStack& parsed, ApiJson* 
   return errors;
 }
 
-core::Result<std::string> requested_stack_name(const std::string& name, const ApiJson& asked) {
-  const ApiJson own_name = asked.value("name", ApiJson(name));
-  if (!own_name.is_string() || own_name.get<std::string>().empty()) {
-    return fail(Errc::invalid, "the request must include the stack's 'name'");
-  }
+core::Result<std::string> requested_stack_name(const std::string& name, const api::Deploy& asked) {
+  std::string own_name = asked.name.value_or(name);
+  if (own_name.empty()) return fail(Errc::invalid, "the request must include the stack's 'name'");
   if (!name.empty() && own_name != name) {
     return fail(Errc::invalid, fmt::format("the stack name is '{}' in the URL but '{}' in the body",
-                                           name, own_name.get<std::string>()));
+                                           name, own_name));
   }
-  return own_name.get<std::string>();
+  return own_name;
 }
 
 }  // namespace
 
 core::Result<DeployRequest> read_deploy_request(const container::State& state,
-                                                const std::string& name, const ApiJson& asked,
+                                                const std::string& name, const api::Deploy& asked,
                                                 const container::SecretBox& secrets,
                                                 ApiJson* diagnostics) {
   TRY(const std::string stack, requested_stack_name(name, asked));
-  const ApiJson text = asked.value("compose", ApiJson());
-  if (!text.is_string()) {
-    return fail(Errc::invalid, "'compose' must be a string that contains the compose file");
-  }
   TRY(RequestInputs inputs, read_request_inputs(state, stack, asked, secrets));
   container::Texts& variables = inputs.plain.variables;
   const bool is_new = inputs.is_new;
@@ -334,14 +309,13 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
     if (file) used.try_emplace(path, *file);
     return file;
   };
-  auto source = text.get<std::string>();
   std::string project = default_project_name(state, stack, secrets, variables);
   // A kept COMPOSE_PROJECT_NAME may have been the default, which also names built images.
   if (inputs.kept && variables.contains(kProjectVariable) &&
       has_image_named_after_stack(stack, *before, *inputs.kept)) {
     project = stack;
   }
-  auto parsed = container::compose::parse_compose(source, variables, read_file, project);
+  auto parsed = container::compose::parse_compose(asked.compose, variables, read_file, project);
   if (parsed.has_errors()) return fail(Errc::invalid, error_lines(parsed, diagnostics));
   TRY_VOID(check_upload_size(state, parsed.spec));
   TRY_VOID(choose_compose_defaults(state, stack, asked, parsed, inputs.warnings));
@@ -359,12 +333,12 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
                         .default_paths = parsed.deferred.default_paths};
   container::StackInputs scaled;
   if (inputs.kept) {
-    const ApiJson kept{{"replicas", kept_replicas(*before, *inputs.kept, parsed.spec)}};
+    const auto kept = kept_replicas(*before, *inputs.kept, parsed.spec);
     TRY_VOID(set_requested_replicas(kept, parsed.spec, scaled));
     const bool stores_base = state.cluster.supports(container::feature::kOperations);
     if (stores_base) request.command.base = before->version;
   }
-  TRY_VOID(set_requested_replicas(asked, parsed.spec, scaled));
+  TRY_VOID(set_requested_replicas(asked.replicas, parsed.spec, scaled));
   TRY(request.warnings, settle_stack_networks(state, stack, asked, parsed, diagnostics));
   request.warnings.insert(request.warnings.end(), inputs.warnings.begin(), inputs.warnings.end());
   TRY_VOID(set_requested_images(asked, inputs.settings, before, parsed, request.warnings));
@@ -391,15 +365,13 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   }
   request.command.name = stack;
   request.command.spec = std::move(parsed.spec);
-  request.command.source = std::move(source);
+  request.command.source = asked.compose;
   TRY_VOID(set_restored_state(state, asked, request.command));
   return request;
 }
 
-ApiJson file_json(const NearbyFile& file) {
-  std::string content;
-  core::append_base64(file.content, content);
-  return ApiJson{{"base64", std::move(content)}, {"executable", file.is_executable}};
+api::DeployFile deploy_file(const NearbyFile& file) {
+  return {.base64 = core::to_base64(file.content), .executable = file.is_executable};
 }
 
 }  // namespace drivers

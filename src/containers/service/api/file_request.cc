@@ -9,6 +9,7 @@
 #include "containers/model/state/files.h"
 #include "containers/model/state/names.h"
 #include "containers/model/volume_backups/backup_settings.h"
+#include "containers/service/api/names.h"
 
 namespace drivers {
 namespace {
@@ -16,18 +17,32 @@ namespace {
 using core::Errc;
 using core::fail;
 
-core::Result<container::PutFile> read_file_request(container::FileKey file, const ApiJson& asked,
+api::File file_row(const container::State& state, const container::FileKey& file,
+                   const container::FileRow& row) {
+  return {.name = file.name,
+          .version = core::raw(row.version),
+          .changed_at = time_text(row.changed_ms),
+          .used_by = users_of(state, file)};
+}
+
+std::vector<api::File> file_rows(const container::State& state, bool is_secret) {
+  std::vector<api::File> rows;
+  for (const auto& [file, row] : state.files) {
+    if (file.is_secret == is_secret) rows.push_back(file_row(state, file, row));
+  }
+  return rows;
+}
+
+core::Result<container::PutFile> read_file_request(container::FileKey file,
+                                                   const std::string& base64,
                                                    const container::SecretBox& secrets) {
   if (!container::is_service_name(file.name)) {
     return fail(Errc::invalid,
                 fmt::format("invalid name '{}': use at most 63 letters, digits, '.', '-' and '_'",
                             file.name));
   }
-  const bool is_sound =
-      asked.size() == 1 && asked.contains("base64") && asked["base64"].is_string();
-  auto text = is_sound ? core::decode_base64(asked["base64"].get<std::string>())
-                       : std::optional<std::string>();
-  if (!text) return fail(Errc::invalid, R"(the body must be {"base64": TEXT})");
+  auto text = core::decode_base64(base64);
+  if (!text) return fail(Errc::invalid, "'base64' must be the file's content, encoded in base64");
   if (file.is_secret) text = secrets.seal(container::place_of("", file.name), *text);
   if (text->size() > container::kMostFileText) {
     return fail(Errc::invalid, fmt::format("{} is larger than the limit of 1 MiB", text_of(file)));
@@ -41,7 +56,9 @@ const char* change_of(const container::State& state, const container::PutFile& c
   return found->second.text == command.text ? "none" : "changed";
 }
 
-ApiTask store_kept_file(const ApiCall& call, container::PutFile command, bool is_new) {
+ports::Task<core::Result<api::FileResult>> store_kept_file(const ApiCall& call,
+                                                           container::PutFile command,
+                                                           bool is_new) {
   const std::string what = text_of(command.file);
   const container::StatePtr view = call.service.view();
   const auto found = view->files.find(command.file);
@@ -53,27 +70,45 @@ ApiTask store_kept_file(const ApiCall& call, container::PutFile command, bool is
   command.at_ms = call.timers.wall_now();
   const std::string name = command.file.name;
   CO_TRY(const std::uint64_t version, co_await call.propose(std::move(command), what));
-  co_return ApiJson{{"name", name}, {"version", version}};
+  co_return api::FileResult{.name = name, .version = version};
 }
 
-ApiTask compare_kept_file(const ApiCall& call, container::PutFile command) {
-  co_return ApiJson{{"name", command.file.name},
-                    {"change", change_of(*call.service.view(), command)},
-                    {"warnings", ApiJson::array()}};
+ports::Task<core::Result<api::FileResult>> compare_kept_file(const ApiCall& call,
+                                                             container::PutFile command) {
+  co_return api::FileResult{.name = command.file.name,
+                            .change = change_of(*call.service.view(), command),
+                            .warnings = api::Strings()};
 }
 
 }  // namespace
 
-core::Result<ApiTask> put_kept_file(ApiCall& call, bool is_secret) {
-  TRY(const bool is_dry, call.parse_change());
-  TRY(auto command, read_file_request({.is_secret = is_secret, .name = call.name}, call.body,
+api::ConfigList list_configs(const container::State& state) {
+  return {file_rows(state, false)};
+}
+
+api::SecretList list_secrets(const container::State& state) {
+  return {file_rows(state, true)};
+}
+
+core::Result<api::File> show_kept_file(const ApiMoment& now, const ApiCall& call, bool is_secret) {
+  const auto found = now.view->files.find({.is_secret = is_secret, .name = call.name});
+  if (found == now.view->files.end()) return no_such(is_secret ? "secret" : "config", call.name);
+  api::File file = file_row(*now.view, found->first, found->second);
+  if (!is_secret) file.base64 = core::to_base64(found->second.text);
+  return file;
+}
+
+core::Result<ports::Task<core::Result<api::FileResult>>> put_kept_file(ApiCall& call,
+                                                                       bool is_secret,
+                                                                       api::FileContent content) {
+  TRY(auto command, read_file_request({.is_secret = is_secret, .name = call.name}, content.base64,
                                       call.options.secrets));
-  if (is_dry) return compare_kept_file(call, std::move(command));
+  if (content.dry_run) return compare_kept_file(call, std::move(command));
   const bool is_new = call.exchange.request().method == core::HttpMethod::post;
   return store_kept_file(call, std::move(command), is_new);
 }
 
-ApiTask remove_kept_file(ApiCall& call, bool is_secret) {
+ports::Task<core::Result<api::Removed>> remove_kept_file(ApiCall& call, bool is_secret) {
   const container::FileKey file{.is_secret = is_secret, .name = call.name};
   const std::string what = text_of(file);
   const auto users = users_of(*call.service.view(), file);
@@ -86,7 +121,7 @@ ApiTask remove_kept_file(ApiCall& call, bool is_secret) {
   }
   container::RemoveFile command{.file = file, .at_ms = call.timers.wall_now()};
   CO_TRY_VOID(co_await call.propose(std::move(command), what));
-  co_return ApiJson{{"removed", file.name}};
+  co_return api::Removed{file.name};
 }
 
 }  // namespace drivers

@@ -9,8 +9,8 @@
 #include "containers/service/api/asked.h"
 #include "containers/service/api/json/metrics.h"
 #include "containers/service/api/json/rehearsal_json.h"
+#include "containers/service/api/json/stack_json.h"
 #include "containers/service/api/names.h"
-#include "containers/service/api/releases/release_json.h"
 #include "containers/service/modules/module.h"
 
 namespace drivers {
@@ -18,12 +18,6 @@ namespace {
 
 constexpr std::uint64_t kDefaultListedEvents = 100;
 constexpr std::uint64_t kMaxListedEvents = 10'000;  // More than the cluster keeps.
-
-core::Result<ApiJson> found_or_missing(std::optional<ApiJson> json, const char* kind,
-                                       const ApiCall& call) {
-  if (!json) return no_such(kind, call.name);
-  return std::move(*json);
-}
 
 ports::Task<std::vector<Sample>> collect_samples(const ApiCall& call) {
   const std::vector<Module*> modules = call.options.modules.all();
@@ -43,13 +37,13 @@ ports::Task<std::vector<Sample>> collect_samples(const ApiCall& call) {
 
 ports::Task<void> serve_health(ApiCall& call) {
   // Responds even while the logic thread is busy.
-  co_return call.exchange.respond(json_answer(200, ApiJson{{"status", "up"}}));
+  co_return call.exchange.respond(json_answer(200, core::json_of(http::Health{})));
 }
 
 ports::Task<void> serve_readiness(ApiCall& call) {
   const ApiMoment now = co_await call.moment();
-  const ApiJson ready = ready_json(now);
-  call.exchange.respond(json_answer(ready["ready"].get<bool>() ? 200 : 503, ready));
+  const api::Readiness readiness = readiness_of(now);
+  call.exchange.respond(json_answer(readiness.ready ? 200 : 503, core::json_of(readiness)));
 }
 
 ports::Task<void> serve_metrics(ApiCall& call) {
@@ -58,48 +52,37 @@ ports::Task<void> serve_metrics(ApiCall& call) {
       text_answer(200, "text/plain; version=0.0.4; charset=utf-8", metrics_text(samples)));
 }
 
-core::Result<ApiJson> show_node(const ApiMoment& now, const ApiCall& call) {
-  return found_or_missing(node_json(now, call.name), "node", call);
+core::Result<api::Node> show_node(const ApiMoment& now, const ApiCall& call) {
+  TRY(const core::NodeId node, existing_node(*now.view, call.name));
+  return describe_node(now, node);
 }
 
-core::Result<ApiJson> show_rehearsal(const ApiMoment& now, const ApiCall& call) {
-  return found_or_missing(rehearsal_json(now, call.name), "node", call);
+core::Result<api::Rehearsal> show_rehearsal(const ApiMoment& now, const ApiCall& call) {
+  TRY(const core::NodeId node, existing_node(*now.view, call.name));
+  return rehearse_failure(now, node);
 }
 
-core::Result<ApiJson> show_stack(const ApiMoment& now, const ApiCall& call) {
-  return found_or_missing(stack_json(now, call.name), "stack", call);
+core::Result<api::Stack> show_stack(const ApiMoment& now, const ApiCall& call) {
+  if (!now.view->stacks.contains(call.name)) return no_such("stack", call.name);
+  return stack_json(now, call.name);
 }
 
-core::Result<ApiJson> show_stack_history(const ApiMoment& now, const ApiCall& call) {
-  return found_or_missing(history_json(*now.view, call.name, call.options.secrets), "stack", call);
-}
-
-core::Result<ApiJson> show_config(const ApiMoment& now, const ApiCall& call) {
-  return found_or_missing(kept_file_json(now, {.is_secret = false, .name = call.name}), "config",
-                          call);
-}
-
-core::Result<ApiJson> show_secret(const ApiMoment& now, const ApiCall& call) {
-  return found_or_missing(kept_file_json(now, {.is_secret = true, .name = call.name}), "secret",
-                          call);
-}
-
-core::Result<ApiJson> show_instance(const ApiMoment& now, const ApiCall& call) {
+core::Result<api::Instance> show_instance(const ApiMoment& now, const ApiCall& call) {
   TRY(const auto key, existing_instance(*now.view, call.name));
-  return *instance_json(now, key);
+  return instance_json(now, key);
 }
 
-core::Result<ApiJson> list_instances(const ApiMoment& now, const ApiCall& call) {
+core::Result<api::InstanceList> list_instances(const ApiMoment& now, const ApiCall& call) {
   const auto query = http::Query::parse(call.query);
   return instances_json(now, query ? query->first("stack") : "");
 }
 
-core::Result<ApiJson> list_events(const ApiMoment& now, const ApiCall& call) {
+core::Result<api::EventList> list_events(const ApiMoment& now, const ApiCall& call) {
   TRY(const auto after, number_in(call.query, "after", ~std::uint64_t{0}));
   TRY(const auto limit, number_in(call.query, "limit", kMaxListedEvents));
   std::optional<core::Index> from;
   if (after) from = core::Index{*after};
-  return events_json(now, from, limit.value_or(kDefaultListedEvents));
+  return select_events(now, from, limit.value_or(kDefaultListedEvents));
 }
 
 }  // namespace drivers

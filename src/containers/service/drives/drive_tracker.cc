@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
@@ -24,8 +23,8 @@ constexpr core::Time kWitnessPause = std::chrono::milliseconds(400);
 DriveTracker::DriveTracker(const ContainerNodePorts& ports, NodeRequests& requests,
                            core::NodeId self)
     : ports_(ports), requests_(requests), self_(self), history_(ports.timers.now()) {
-  requests_.handle(NodeRequest::drives,
-                   [this](core::NodeId, const std::string&) { return serve(); });
+  requests_.handle<DrivesRequest>(
+      [this](core::NodeId, DrivesRequest) { return ports_.mounts.statuses(); });
 }
 
 bool DriveTracker::look(const container::State& view, bool is_current) {
@@ -72,18 +71,10 @@ bool DriveTracker::has_probed() const {
 
 /// The command log is no evidence: it still lists the drives of a node that has just failed.
 ports::Task<void> DriveTracker::ask_witness(core::NodeId peer) {
-  const auto response =
-      co_await requests_.send(peer, NodeRequest::drives, std::string(), kWitnessTimeout);
-  if (response) {
-    const auto statuses = core::decoded<container::DriveStatuses>(*response);
-    if (statuses) history_.witness(peer, *statuses, ports_.timers.now());
-  }
+  const auto statuses = co_await requests_.call(peer, DrivesRequest(), kWitnessTimeout);
+  if (statuses) history_.witness(peer, *statuses, ports_.timers.now());
   co_await ports_.timers.sleep_until(ports_.timers.now() + kWitnessPause);
   asked_.erase(peer);
-}
-
-ports::Task<core::Result<std::string>> DriveTracker::serve() {
-  co_return core::encoded(ports_.mounts.statuses());
 }
 
 }  // namespace drivers

@@ -11,8 +11,10 @@
 
 namespace drivers {
 
+using DrivesRequest = NodeQuery<container::DriveStatuses, NodeRequest::drives>;
+
 /// Tracks which drives this node can use and which it has lost. While a drive hangs, it compares
-/// with the other nodes. It also serves NodeRequest::drives, whose response is a DriveStatuses.
+/// with the other nodes. It also serves DrivesRequest.
 class DriveTracker {
  public:
   using Drives = std::map<std::string, container::Drive>;
@@ -51,7 +53,6 @@ class DriveTracker {
   };
 
   ports::Task<void> ask_witness(core::NodeId peer);
-  ports::Task<core::Result<std::string>> serve();
 
   const ContainerNodePorts& ports_;
   NodeRequests& requests_;

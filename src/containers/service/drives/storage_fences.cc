@@ -5,7 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/drives/mounts.h"
 #include "containers/model/state/features.h"
@@ -38,8 +37,7 @@ bool is_wanted_fence(const container::State& state, const FenceTarget& target) {
 StorageFences::StorageFences(const ContainerNodePorts& ports, NodeRequests& requests,
                              NodeRequests::View view)
     : ports_(ports), requests_(requests), view_(std::move(view)) {
-  requests_.handle(NodeRequest::fence,
-                   [this](core::NodeId, std::string request) { return serve(std::move(request)); });
+  requests_.handle(this, &StorageFences::serve);
 }
 
 void StorageFences::advance(const container::State& state, container::HandoverPlan& plan) {
@@ -99,9 +97,8 @@ std::optional<std::string> StorageFences::find_obstacle(const container::State& 
 
 ports::Task<void> StorageFences::attempt(AttemptsPtr attempts, core::NodeId by, FenceTarget target,
                                          std::string description) {
-  std::string request = core::encoded(target);
-  const auto done =
-      co_await requests_.send(by, NodeRequest::fence, std::move(request), kDelegatedFenceTimeout);
+  const FenceRequest request{std::move(target)};
+  const auto done = co_await requests_.call(by, request, kDelegatedFenceTimeout);
   attempts->is_running = false;
   attempts->has_worked = done.has_value();
   attempts->again = ports_.timers.now() + kPause;
@@ -114,8 +111,8 @@ ports::Task<void> StorageFences::attempt(AttemptsPtr attempts, core::NodeId by, 
   }
 }
 
-ports::Task<core::Result<std::string>> StorageFences::serve(std::string request) {
-  CO_TRY(const FenceTarget target, core::decoded<FenceTarget>(request));
+ports::Task<core::Result<void>> StorageFences::serve(FenceRequest request) {
+  const FenceTarget& target = request.target;
   const core::Time until = ports_.timers.now() + kFenceViewTimeout;
   while (view_()->applied < target.version && ports_.timers.now() < until) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kFenceViewPause);
@@ -130,8 +127,7 @@ ports::Task<core::Result<std::string>> StorageFences::serve(std::string request)
   const container::NodeRow& row = *find_node(*view, target.node);
   ports::SilentNode node{target.node, row.name, row.facts.address, row.facts.hostname,
                          mount_of(*view, target.node, target.drive).client};
-  CO_TRY_VOID(co_await ports_.storage->shut_out(target.drive, std::move(node)));
-  co_return std::string();
+  co_return co_await ports_.storage->shut_out(target.drive, std::move(node));
 }
 
 }  // namespace drivers

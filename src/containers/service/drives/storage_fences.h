@@ -13,8 +13,14 @@
 
 namespace drivers {
 
+struct FenceRequest {
+  container::FenceTarget target;
+  using Reply = void;
+  static constexpr NodeCall<OnlyField> kCall{NodeRequest::fence};
+};
+
 /// Has the storage carry out the fences that a leader needs. On every node it also serves
-/// NodeRequest::fence, so that a leader without access to the storage can delegate a fence.
+/// FenceRequest, so that a leader without access to the storage can delegate a fence.
 class StorageFences {
  public:
   StorageFences(const ContainerNodePorts& ports, NodeRequests& requests, NodeRequests::View view);
@@ -42,7 +48,7 @@ class StorageFences {
   void advance_without_mount_rows(const container::State& state, container::HandoverPlan& plan);
   ports::Task<void> attempt(AttemptsPtr attempts, core::NodeId by, container::FenceTarget target,
                             std::string description);
-  ports::Task<core::Result<std::string>> serve(std::string request);
+  ports::Task<core::Result<void>> serve(FenceRequest request);
 
   const ContainerNodePorts& ports_;
   NodeRequests& requests_;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/problem.h"
 #include "base/core/plausible_time.h"
 #include "base/core/random.h"
 #include "base/drivers/metrics_text.h"
@@ -57,6 +58,10 @@ class Module {
 
   /// Samples for /metrics. Called on the logic thread.
   virtual std::vector<Sample> samples() const { return {}; }
+
+  /// The problems that only this module knows of. The health module calls it on the logic thread,
+  /// once a second, so it must return what is known and wait for nothing.
+  virtual cluster::Problems find_problems() { return {}; }
 };
 
 }  // namespace drivers

@@ -15,7 +15,9 @@ class RunModule;
 class VolumeJobsModule;
 class VolumeBackupsModule;
 class NetworkModule;
+class NotificationsModule;
 class StorageModule;
+class HealthModule;
 
 /// The modules of a node. A daemon has all of them. A test may omit a module if it calls none of
 /// that module's routes.
@@ -31,6 +33,8 @@ struct ModuleSet {
   NetworkModule* network = nullptr;
   StorageModule* storage = nullptr;
   VolumeBackupsModule* volume_backups = nullptr;
+  HealthModule* health = nullptr;
+  NotificationsModule* notifications = nullptr;
 
   std::vector<Module*> all() const;
 };

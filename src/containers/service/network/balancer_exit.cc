@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/network/node_health.h"
 
@@ -29,8 +28,8 @@ BalancerExit::BalancerExit(const ContainerNodePorts& ports, NodeRequests& reques
       view_(std::move(view)),
       woken_(ports.executor),
       answered_(ports.executor) {
-  requests_.handle(NodeRequest::balancing, [this](core::NodeId, std::string request) {
-    return confirm(std::move(request));
+  requests_.handle<BalancingRequest>([this](core::NodeId, BalancingRequest request) {
+    return network_.await_configured(request.index);
   });
 }
 
@@ -84,21 +83,14 @@ Task<void> BalancerExit::await_nodes(container::StatePtr view) {
 }
 
 Task<void> BalancerExit::ask(core::NodeId node, std::string name, core::Index index) {
-  std::string request = core::encoded(index);
-  const auto response =
-      co_await requests_.send(node, NodeRequest::balancing, std::move(request), kConfirmTimeout);
+  const BalancingRequest request{index};
+  const auto response = co_await requests_.call(node, request, kConfirmTimeout);
   if (!response) {
     log_warning(fmt::format("stopping a container that node {} may still send connections to: {}",
                             name, response.error().context));
   }
   awaited_ -= 1;
   answered_.notify_all();
-}
-
-Task<core::Result<std::string>> BalancerExit::confirm(std::string request) {
-  CO_TRY(const core::Index index, core::decoded<core::Index>(request));
-  CO_TRY_VOID(co_await network_.await_configured(index));
-  co_return std::string();
 }
 
 }  // namespace drivers

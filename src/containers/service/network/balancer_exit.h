@@ -10,6 +10,13 @@
 
 namespace drivers {
 
+/// The node replies once its load balancing reflects that entry of the command log.
+struct BalancingRequest {
+  core::Index index{};
+  using Reply = void;
+  static constexpr NodeCall<OnlyField> kCall{NodeRequest::balancing};
+};
+
 /// Holds back the stop signal of this node's leaving runs until all nodes have confirmed that they
 /// no longer balance connections to them, and LeavingRow::stop_delay_ms has passed.
 class BalancerExit {
@@ -39,7 +46,6 @@ class BalancerExit {
 
   ports::Task<void> await_nodes(container::StatePtr view);
   ports::Task<void> ask(core::NodeId node, std::string name, core::Index index);
-  ports::Task<core::Result<std::string>> confirm(std::string request);
   std::optional<core::Time> release_due(const container::State& view);
 
   const ContainerNodePorts& ports_;

@@ -34,7 +34,9 @@ class ClusterRestorer {
 
  private:
   ports::Task<core::Result<void>> compare_step(RestoreStep& step);
-  ports::Task<core::Result<ApiJson>> send_step(const RestoreStep& step);
+  /// Returns the lines that report the step.
+  ports::Task<core::Result<container::Words>> send_step(const RestoreStep& step);
+  ports::Task<core::Result<void>> send_settings(const RestoreStep& step);
 
   AdminClient& client_;
   Diff diff_;

@@ -7,7 +7,8 @@
 
 #include "base/core/encoding/base64.h"
 #include "base/core/encoding/percent.h"
-#include "base/drivers/admin/admin_client.h"
+#include "containers/model/api/network.h"
+#include "containers/model/api/settings.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
 #include "containers/model/compose/compose.h"
@@ -22,31 +23,32 @@ using container::StackBackup;
 using container::compose::NearbyFile;
 using core::Errc;
 
-ApiJson stack_body(const StackBackup& stack) {
-  ApiJson files = ApiJson::object();
-  for (const auto& [path, file] : stack.inputs->files) {
-    files[path] = file_json({file.content, file.is_executable});
-  }
+api::Deploy stack_request(const StackBackup& stack) {
   container::Texts variables = stack.inputs->variables;
   auto settings = container::compose::decode_settings(variables);
   if (!settings.volumes) settings.volumes = "";  // Not the cluster's default.
   encode_settings(settings, variables);
   variables.try_emplace(container::compose::kProjectVariable);  // Unset, if it was unset.
-  ApiJson body{{"compose", stack.source}, {"variables", variables}, {"files", std::move(files)}};
-  body["cluster_network"] = stack.network.has_value();  // As it was, whatever the settings are.
-  if (stack.network) body["ingress_ports"] = stack.network->ingress_ports;
-  if (!stack.inputs->replicas.empty()) body["replicas"] = stack.inputs->replicas;
-  if (!stack.images.empty()) body["images"] = stack.images;
-  body["pull"] = true;  // An image that was sent after the backup does not stay.
-  body["stop_if_volumes_missing"] = true;
-  if (stack.state.is_stopped) body["stopped"] = true;
+  api::Deploy request{
+      .compose = stack.source,
+      .cluster_network = stack.network.has_value(),  // As it was, whatever the settings are.
+      .replicas = stack.inputs->replicas,
+      .follows_sources = stack.state.follows_sources,
+      .compose_defaults = stack.state.has_compose_defaults,
+      .failover_defaults = stack.state.has_failover_defaults,
+      .force = true,  // The nodes may not have joined yet.
+      .images = stack.images,
+      .pull = true,  // An image that was sent after the backup does not stay.
+      .stopped = stack.state.is_stopped,
+      .stop_if_volumes_missing = true};
+  request.variables.insert(variables.begin(), variables.end());
+  for (const auto& [path, file] : stack.inputs->files) {
+    request.files[path] = deploy_file({file.content, file.is_executable});
+  }
+  if (stack.network) request.ingress_ports = stack.network->ingress_ports;
   if (!stack.state.stopped_services.empty())
-    body["stopped_services"] = stack.state.stopped_services;
-  body["follows_sources"] = stack.state.follows_sources;
-  body["compose_defaults"] = stack.state.has_compose_defaults;
-  body["failover_defaults"] = stack.state.has_failover_defaults;
-  body["force"] = true;  // The nodes may not have joined yet.
-  return body;
+    request.stopped_services = stack.state.stopped_services;
+  return request;
 }
 
 container::Texts failover_body(container::Texts settings) {
@@ -72,7 +74,7 @@ RestoreStep stack_step(const std::string& name, const StackBackup& stack) {
   return {.kind = RestoreStep::Kind::stack,
           .what = "stack " + name,
           .target = "/v1/stacks/" + core::percent_encode(name),
-          .body = stack_body(stack),
+          .deploy = stack_request(stack),
           .text = stack.source,
           .networks = stack.network ? stack.network->joins : container::Words(),
           .note = sent_images_note(name, stack)};
@@ -92,14 +94,14 @@ RestoreStep network_step(const std::string& name, const container::NetworkBackup
   return {.kind = RestoreStep::Kind::network,
           .what = "network " + name,
           .target = "/v1/networks/" + core::percent_encode(name),
-          .body = {{"internal", network.is_internal}}};
+          .body = core::json_of(api::NewNetwork{.internal = network.is_internal})};
 }
 
 RestoreStep volumes_step(const container::VolumeTable& volumes) {
   return {.kind = RestoreStep::Kind::volumes,
           .what = "the record of volumes",
           .target = "/v1/volumes",
-          .body = volumes_object(volumes)};
+          .volumes = volumes};
 }
 
 RestoreStep volume_backups_step(const container::Backup& backup) {
@@ -182,12 +184,10 @@ class StackOrder {
 };
 
 RestoreStep file_step(const FileKey& file, const std::string& text) {
-  std::string coded;
-  core::append_base64(text, coded);
   return {.kind = RestoreStep::Kind::file,
           .what = text_of(file),
           .target = fmt::format("/v1/{}/{}", file.is_secret ? "secrets" : "configs", file.name),
-          .body = {{"base64", std::move(coded)}},
+          .body = core::json_of(api::FileContent{.base64 = core::to_base64(text)}),
           .text = file.is_secret ? "" : text};
 }
 
@@ -271,22 +271,23 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
   return steps;
 }
 
-container::Words missing_volume_lines(const ApiJson& response) {
+container::Words missing_volume_lines(const api::DeployResult& response) {
+  if (!response.outcomes || response.stopped != true) return {};
   container::Words lines;
   std::string flags;
-  for (const ApiJson& volume : json_field::list(response, "volumes")) {
-    if (json_field::text(volume, "action") != "missing") continue;
-    lines.push_back(json_field::text(volume, "name") + ": " + json_field::text(volume, "text"));
-    flags += " --new-volume " + json_field::text(volume, "name");
+  for (const api::VolumeOutcome& volume : response.outcomes->volumes) {
+    if (volume.action != "missing") continue;
+    lines.push_back(volume.name + ": " + volume.text);
+    flags += " --new-volume " + volume.name;
   }
-  if (lines.empty() || !json_field::flag(response, "stopped")) return {};
+  if (lines.empty()) return {};
   lines.push_back(fmt::format(
       "To restore the data, run `clouduler volume restore --all` or, for each volume, `clouduler "
       "volume import NAME -i FILE`, and then `clouduler stack start {}`",
-      json_field::text(response, "name")));
+      response.name));
   lines.push_back(
       fmt::format("To start with empty volumes instead, run `clouduler stack start {}{}`",
-                  json_field::text(response, "name"), flags));
+                  response.name, flags));
   return lines;
 }
 

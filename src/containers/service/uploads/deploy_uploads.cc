@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/uploads/upload_refs.h"
@@ -48,16 +47,15 @@ Task<Result<void>> keep_on_voter(UploadContext context, KeepOrder order) {
   if (order.voter == context.self) co_return Result<void>();
   ports::Timers& timers = context.ports.timers;
   for (const UploadRef& upload : order.uploads) {
-    const UploadRequest request{.kind = UploadRequest::Kind::keep, .upload = upload};
-    const std::string message = core::encoded(request);
+    const KeepUpload request{upload};
     for (int attempt = 1;; ++attempt) {
       if (timers.now() >= order.deadline) {
         co_return core::fail(core::Errc::unavailable,
                              "the transfer took more than " +
                                  core::duration_text(core::ms_of(kUploadMajorityTimeout)));
       }
-      const auto response = co_await context.requests.send(order.voter, NodeRequest::uploads,
-                                                           message, order.deadline - timers.now());
+      const auto response =
+          co_await context.requests.call(order.voter, request, order.deadline - timers.now());
       if (response) break;
       if (attempt == kMaxKeepAttempts) co_return tl::unexpected(response.error());
       co_await timers.sleep_until(timers.now() + kKeepAttemptPause);

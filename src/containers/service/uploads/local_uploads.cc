@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/uploads/upload_file.h"
 #include "containers/model/uploads/upload_refs.h"
@@ -66,8 +65,12 @@ LocalUploads::LocalUploads(const ContainerNodePorts& ports, NodeRequests& reques
       self_(self),
       view_(std::move(view)),
       stack_changed_(ports.executor) {
-  requests_.handle(NodeRequest::uploads, [this](core::NodeId from, std::string message) {
-    return respond(from, std::move(message));
+  requests_.handle<ReadUploadChunk>([this](core::NodeId, const ReadUploadChunk& request) {
+    return ports_.uploads.read(request.upload.digest, request.offset, kUploadChunkBytes);
+  });
+  requests_.handle<KeepUpload>([this](core::NodeId from, const KeepUpload& request) {
+    ages_.renew(request.upload.digest);
+    return obtain(request.upload, from);
   });
 }
 
@@ -158,20 +161,6 @@ Task<void> LocalUploads::remove(std::vector<std::string> expired) {
   }
 }
 
-Task<Result<std::string>> LocalUploads::respond(core::NodeId from, std::string message) {
-  CO_TRY(const auto request, core::decoded<UploadRequest>(message));
-  if (request.kind == UploadRequest::Kind::read) {
-    co_return co_await ports_.uploads.read(request.upload.digest, request.offset,
-                                           kUploadChunkBytes);
-  }
-  if (request.kind != UploadRequest::Kind::keep) {
-    co_return core::fail(Errc::invalid, "this release does not support the upload request");
-  }
-  ages_.renew(request.upload.digest);
-  CO_TRY_VOID(co_await obtain(request.upload, from));
-  co_return std::string();
-}
-
 Task<Result<void>> LocalUploads::put(UploadRef upload, std::string content) {
   ages_.renew(upload.digest);
   return write(std::move(upload), std::move(content));
@@ -225,11 +214,8 @@ Task<Result<void>> LocalUploads::fetch(UploadRef upload, core::NodeId first_sour
 Task<Result<std::string>> LocalUploads::download(UploadRef upload, core::NodeId source) {
   std::string file;
   for (bool is_whole = false; !is_whole;) {
-    const UploadRequest request{.upload = upload, .offset = file.size()};
-    std::string message = core::encoded(request);
-    CO_TRY(const std::string chunk,
-           co_await requests_.send(source, NodeRequest::uploads, std::move(message),
-                                   kUploadChunkTimeout));
+    const ReadUploadChunk request{.upload = upload, .offset = file.size()};
+    CO_TRY(const std::string chunk, co_await requests_.call(source, request, kUploadChunkTimeout));
     file += chunk;
     is_whole = chunk.size() < kUploadChunkBytes ||
                file.size() > upload.bytes + container::kUploadFileOverhead;

@@ -13,15 +13,26 @@
 
 namespace drivers {
 
-/// A request of kind NodeRequest::uploads. Sent between nodes: fields are only ever appended.
-struct UploadRequest {
-  enum class Kind : std::uint8_t {
-    read,  // Returns up to kUploadChunkBytes of the stored file, from `offset` on.
-    keep,  // Responds once the node has a durable, verified copy.
-  };
-  Kind kind = Kind::read;
+struct UploadCallLayout {
+  std::uint8_t number = 0;
   container::UploadRef upload = {};
   std::uint64_t offset = 0;
+};
+
+/// Returns up to kUploadChunkBytes of the stored file.
+struct ReadUploadChunk {
+  container::UploadRef upload = {};
+  std::uint64_t offset = 0;
+  using Reply = std::string;
+  static constexpr bool kHasRawReply = true;
+  static constexpr NodeCall<UploadCallLayout> kCall{NodeRequest::uploads, 0};
+};
+
+/// The node replies once it has a durable, verified copy.
+struct KeepUpload {
+  container::UploadRef upload = {};
+  using Reply = void;
+  static constexpr NodeCall<UploadCallLayout> kCall{NodeRequest::uploads, 1};
 };
 
 /// A node requests one chunk at a time, so a transfer queues at most this much ahead of a
@@ -58,7 +69,6 @@ class LocalUploads {
   std::function<void(const std::string&)> log_warning = [](const std::string&) {};
 
  private:
-  ports::Task<core::Result<std::string>> respond(core::NodeId from, std::string message);
   ports::Task<core::Result<void>> obtain(container::UploadRef upload, core::NodeId first_source);
   ports::Task<core::Result<void>> fetch(container::UploadRef upload, core::NodeId first_source);
   ports::Task<core::Result<std::string>> download(container::UploadRef upload, core::NodeId source);

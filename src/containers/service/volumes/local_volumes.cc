@@ -5,7 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "containers/model/reconcile/instance_volumes.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/secret/volume_options.h"
@@ -44,22 +43,18 @@ std::string project_service_of(const container::Texts& labels, const std::string
 LocalVolumes::LocalVolumes(const ContainerNodePorts& ports, ContainerProposer& proposer,
                            NodeRequests& requests, Life life)
     : ports_(ports), proposer_(proposer), requests_(requests), life_(std::move(life)) {
-  requests_.handle(NodeRequest::volume_survey, [this](core::NodeId, std::string message) {
-    return on_request(std::move(message));
-  });
-  requests_.handle(NodeRequest::project_survey, [this](core::NodeId, std::string project) {
-    return on_project_request(std::move(project));
-  });
+  requests_.handle(this, &LocalVolumes::on_survey);
+  requests_.handle(this, &LocalVolumes::on_project_survey);
 }
 
 Task<Result<container::ProjectContainers>> LocalVolumes::project_containers(core::NodeId node,
                                                                             std::string project) {
-  CO_TRY(const std::string response, co_await requests_.send(node, NodeRequest::project_survey,
-                                                             std::move(project), kSurveyTimeout));
-  co_return core::decoded<container::ProjectContainers>(response);
+  return requests_.call(node, ProjectSurveyRequest{std::move(project)}, kSurveyTimeout);
 }
 
-Task<Result<std::string>> LocalVolumes::on_project_request(std::string project) {
+Task<Result<container::ProjectContainers>> LocalVolumes::on_project_survey(
+    ProjectSurveyRequest request) {
+  const std::string& project = request.project;
   using SeenState = ports::ContainerSeen::State;
   CO_TRY(auto all, co_await ports_.engine.list(container::kComposeProjectLabel, project));
   CO_TRY(const auto tasks, co_await ports_.engine.list(container::kSwarmStackLabel, project));
@@ -78,32 +73,23 @@ Task<Result<std::string>> LocalVolumes::on_project_request(std::string project) 
     }
     found.push_back(std::move(one));
   }
-  if (storages.empty()) co_return core::encoded(found);
+  if (storages.empty()) co_return found;
   CO_TRY(const StorageStates states, co_await inspect_here(std::move(storages)));
   for (container::ProjectContainer& one : found) {
     std::erase_if(one.anonymous, [&states](const auto& volume) {
       return states.at(Storage{"", volume.second}).is_empty;
     });
   }
-  co_return core::encoded(found);
+  co_return found;
 }
 
 Task<Result<StorageStates>> LocalVolumes::inspect(core::NodeId node,
                                                   std::vector<Storage> storages) {
-  std::string message = core::encoded(storages);
-  CO_TRY(const std::string response, co_await requests_.send(node, NodeRequest::volume_survey,
-                                                             std::move(message), kSurveyTimeout));
-  co_return core::decoded<StorageStates>(response);
+  return requests_.call(node, VolumeSurveyRequest{std::move(storages)}, kSurveyTimeout);
 }
 
-Task<Result<std::string>> LocalVolumes::on_request(std::string message) {
-  CO_TRY(auto storages, core::decoded<std::vector<Storage>>(message));
-  CO_TRY(StorageStates states, co_await inspect_here(std::move(storages)));
-  CO_TRY(states, co_await add_drivers(std::move(states)));
-  co_return core::encoded(states);
-}
-
-Task<Result<StorageStates>> LocalVolumes::add_drivers(StorageStates states) {
+Task<Result<StorageStates>> LocalVolumes::on_survey(VolumeSurveyRequest request) {
+  CO_TRY(StorageStates states, co_await inspect_here(std::move(request.storages)));
   const bool is_readable = proposer_.view()->cluster.supports(container::feature::kComposeParity);
   if (!is_readable || ports_.volumes == nullptr) co_return states;
   for (auto& entry : states) {

@@ -14,6 +14,18 @@
 
 namespace drivers {
 
+struct VolumeSurveyRequest {
+  std::vector<container::Storage> storages;
+  using Reply = StorageStates;
+  static constexpr NodeCall<OnlyField> kCall{NodeRequest::volume_survey};
+};
+
+struct ProjectSurveyRequest {
+  std::string project;
+  using Reply = container::ProjectContainers;
+  static constexpr NodeCall<RawField> kCall{NodeRequest::project_survey};
+};
+
 /// Compares this node's storage with the cluster's volume rows, and reports it to the command log
 /// and to the deploys of other nodes.
 class LocalVolumes {
@@ -49,9 +61,9 @@ class LocalVolumes {
 
  private:
   ports::Task<core::Result<StorageStates>> inspect_here(std::vector<container::Storage> storages);
-  ports::Task<core::Result<std::string>> on_request(std::string message);
-  ports::Task<core::Result<StorageStates>> add_drivers(StorageStates states);
-  ports::Task<core::Result<std::string>> on_project_request(std::string project);
+  ports::Task<core::Result<StorageStates>> on_survey(VolumeSurveyRequest request);
+  ports::Task<core::Result<container::ProjectContainers>> on_project_survey(
+      ProjectSurveyRequest request);
   ports::Task<core::Result<bool>> has_lost(container::VolumeRow row);
   ports::Task<core::Result<bool>> has_labels(container::Storage storage);
   ports::Task<core::Result<container::VolumeRows>> add_labelled(container::StatePtr view,

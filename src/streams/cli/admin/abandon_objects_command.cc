@@ -7,9 +7,21 @@
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/client/client_flags.h"
+#include "base/cli/printable.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/protocol/admin/damage.h"
 
 namespace app {
+
+/// The output of --json: the sum of the pages that the node has returned.
+struct ObjectLossReport {
+  bool complete = false;
+  bool abandoned = false;
+  std::uint64_t checked_objects = 0;
+  std::vector<admin::DamagedObject> objects{};
+  std::vector<admin::AbandonedRange> ranges{};
+};
+
 namespace {
 
 constexpr const char* kAbandonObjects = "admin abandon-objects";
@@ -19,13 +31,6 @@ constexpr std::chrono::seconds kLastPageGrace(5);
 struct AbandonObjectsOptions {
   bool accepts_loss = false;
   core::Time timeout{};
-};
-
-/// The sum of the pages that the node has returned.
-struct ObjectLossReport {
-  std::uint64_t checked = 0;
-  ApiJson objects = ApiJson::array();
-  ApiJson ranges = ApiJson::array();
 };
 
 core::Result<AbandonObjectsOptions> abandon_objects_options(const Flags& flags) {
@@ -43,7 +48,7 @@ ports::Task<core::Result<void>> collect_object_losses(const AdminCall& call,
                                                       ObjectLossReport& report) {
   using Clock = std::chrono::steady_clock;
   const auto deadline = Clock::now() + options.timeout;
-  for (ApiJson from = 0; !from.is_null();) {
+  for (std::optional<std::uint64_t> from = 0; from;) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
     if (left.count() <= 0) {
       co_return core::fail(core::Errc::unavailable,
@@ -52,37 +57,32 @@ ports::Task<core::Result<void>> collect_object_losses(const AdminCall& call,
     adapters::HttpClientOptions limits;
     limits.silence_timeout = std::min<core::Time>(limits.silence_timeout, left + kLastPageGrace);
     AdminClient client(http_channel(call.executor, call.nodes, limits), call.api.name);
-    ApiJson request;
-    request["from"] = from;
-    request["accept_loss"] = options.accepts_loss;
-    request["timeout_ms"] = left.count();
-    auto response = co_await client.post("/admin/abandon-objects", std::move(request));
+    const admin::AbandonRequest request{
+        .from = from, .accept_loss = options.accepts_loss, .timeout_ms = left.count()};
+    auto response = co_await client.post<admin::AbandonPage>("/admin/abandon-objects", request);
     if (!response && Clock::now() >= deadline) {
       response.error().context +=
           "; --timeout has ended, so check the node and its object store, and run the command "
           "again";
     }
-    CO_TRY(ApiJson page, std::move(response));
-    if (!page["checked_objects"].is_number_unsigned())
-      co_return client.unsupported("unexpected response");
-    report.checked += page["checked_objects"].get<std::uint64_t>();
-    for (const ApiJson& object : page["objects"]) report.objects.push_back(object);
-    for (const ApiJson& range : page["ranges"]) report.ranges.push_back(range);
-    from = page["next"];
+    CO_TRY(const auto page, std::move(response));
+    report.checked_objects += page.checked_objects;
+    report.objects.insert(report.objects.end(), page.objects.begin(), page.objects.end());
+    report.ranges.insert(report.ranges.end(), page.ranges.begin(), page.ranges.end());
+    from = page.next;
   }
   co_return core::Result<void>{};
 }
 
-std::string object_loss_text(const ObjectLossReport& report, bool is_abandoned) {
+std::string object_loss_text(const ObjectLossReport& report) {
   std::string text = fmt::format("data objects: {} checked, {} missing or corrupt\n",
-                                 report.checked, report.objects.size());
+                                 report.checked_objects, report.objects.size());
   if (report.objects.empty()) return text;
-  for (const ApiJson& object : report.objects) {
-    if (object.contains("reason")) text += "  " + admin_table(object["reason"]);
-  }
+  for (const auto& object : report.objects) text += "  " + printable_line(object.reason) + "\n";
   if (report.ranges.empty()) return text + "Only trimmed or deleted records are affected.\n";
-  text += is_abandoned ? "These records were abandoned:\n" : "These records would be abandoned:\n";
-  return text + admin_table(report.ranges) +
+  text +=
+      report.abandoned ? "These records were abandoned:\n" : "These records would be abandoned:\n";
+  return text + admin_table(core::json_of(report.ranges)) +
          "A Kafka transaction that is open at the start of a range counts as aborted up to "
          "there.\nTransactions that are in progress in these streams are aborted entirely.\n";
 }
@@ -95,13 +95,10 @@ AdminTask admin_abandon_objects(AdminCall& call) {
   // The pages before a failure have taken effect, so they are printed.
   const bool has_damage = !report.objects.empty();
   if (status != kDone && !has_damage) co_return status;
-  const ApiJson json{{"complete", status == kDone},
-                     {"abandoned", has_damage && options.accepts_loss},
-                     {"checked_objects", report.checked},
-                     {"objects", report.objects},
-                     {"ranges", report.ranges}};
+  report.complete = status == kDone;
+  report.abandoned = has_damage && options.accepts_loss;
   const auto printed =
-      print(call.json ? json.dump(2) + "\n" : object_loss_text(report, options.accepts_loss));
+      print(call.json ? core::json_of(report).dump(2) + "\n" : object_loss_text(report));
   if (!printed) co_return finish(kAbandonObjects, printed);
   if (status != kDone || !has_damage || options.accepts_loss) co_return status;
   co_return complain(kAbandonObjects,

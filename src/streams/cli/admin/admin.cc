@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <limits>
-#include <nlohmann/json.hpp>
 
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
@@ -13,11 +12,10 @@
 #include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/protocol/admin/cluster.h"
 
 namespace app {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 constexpr auto kPollPause = std::chrono::milliseconds(50);
 
@@ -26,20 +24,45 @@ std::string stream_question(std::string name) {
   return "/admin/streams/" + escaped_path(name);
 }
 
+template <class Response>
+std::string reply_table(const Reply<Response>& reply) {
+  return admin_table(reply.json);
+}
+
+template <class Response>
+AdminWork gets_table(const char* target) {
+  return [target](AdminCall& call) { return get_and_show(call, target, reply_table<Response>); };
+}
+
+template <class Response, class Request>
+AdminTask post_for_table(AdminCall& call, std::string target, Request request) {
+  CO_TRY(const Reply<Response> reply, co_await call.client.post<Response>(target, request));
+  co_return call.show(reply, reply_table(reply));
+}
+
+template <class Response>
+AdminWork posts_for_table(const char* target) {
+  return [target](AdminCall& call) {
+    return post_for_table<Response>(call, target, http::NoFields{});
+  };
+}
+
 /// Until the stream is the node's; what became of it otherwise is an error.
-ports::Task<core::Result<Json>> await_transfer(AdminClient& client, std::string name,
-                                               std::uint64_t to, WaitOptions wait) {
+ports::Task<core::Result<Reply<admin::StreamStatus>>> await_transfer(AdminClient& client,
+                                                                     std::string name,
+                                                                     std::uint64_t to,
+                                                                     WaitOptions wait) {
   const auto give_up_at = wait.deadline();
   for (;;) {
-    CO_TRY(Json place, co_await client.get(stream_question(name)));
-    const bool is_pending = !place.value("pending_transfer", Json()).is_null();
-    if (!is_pending && place.value("owner", Json()) == to) co_return place;
+    CO_TRY(auto place, co_await client.get<admin::StreamStatus>(stream_question(name)));
+    const bool is_pending = place.pending_transfer.has_value();
+    if (!is_pending && place.owner == to) co_return place;
     if (!is_pending) {
       co_return core::fail(
           core::Errc::conflict,
           fmt::format(
               "the stream is now owned by node {} because another transfer or a failover moved it",
-              place.value("owner", Json()).dump()));
+              place.owner));
     }
     if (std::chrono::steady_clock::now() >= give_up_at) {
       co_return core::fail(
@@ -60,42 +83,41 @@ AdminTask transfer(AdminCall& call) {
   CO_TRY(const WaitOptions wait, wait_options(call.flags));
   CO_TRY(const bool is_unpinned, call.flags.on("no-pin"));
   const auto watchdog = Watchdog::for_whole_run(call.command, wait.timeout);
-  Json request{{"stream", name}, {"to_node", to}};
-  if (is_unpinned) request["pin"] = false;
-  auto response = co_await call.client.post("/admin/transfer", request);
-  if (response && wait.waits) response = co_await await_transfer(call.client, name, to, wait);
-  if (!response) co_return complain_about(call.command, name, response.error());
-  co_return call.show(*response, admin_table);
+  admin::TransferRequest request{.stream = name, .to_node = static_cast<std::uint32_t>(to)};
+  if (is_unpinned) request.pin = false;
+  const auto started = co_await call.client.post<http::Done>("/admin/transfer", request);
+  if (!started) co_return complain_about(call.command, name, started.error());
+  if (!wait.waits) co_return call.show(*started, reply_table(*started));
+  const auto moved = co_await await_transfer(call.client, name, to, wait);
+  if (!moved) co_return complain_about(call.command, name, moved.error());
+  co_return call.show(*moved, reply_table(*moved));
 }
 
-int set_slots(const Invocation& invocation) {
-  const std::string command = "admin set-slots";
-  const auto node = parse_count(invocation.arguments.at(0));
+AdminTask set_slots(AdminCall& call) {
+  const auto node = parse_count(call.arguments.at(0));
   if (!node) {
-    return complain(command, invocation.arguments.at(0) + ": the node ID " + node.error().context,
-                    kUsage);
+    co_return core::fail(core::Errc::invalid,
+                         call.arguments.at(0) + ": the node ID " + node.error().context);
   }
-  if (!invocation.flags.is_set("slots")) {
-    return complain(command, "--slots is required: specify the node's new number of slots", kUsage);
+  if (!call.flags.is_set("slots")) {
+    co_return core::fail(core::Errc::invalid,
+                         "--slots is required: specify the node's new number of slots");
   }
-  const auto slots = invocation.flags.count("slots", 1, 1'000'000);
-  if (!slots) return complain(command, slots.error());
-  return show_response(
-      invocation, kStreamAdmin,
-      {core::HttpMethod::post, fmt::format("/admin/nodes/{}", *node), {{"slots", *slots}}},
-      admin_table);
+  CO_TRY(const auto slots, call.flags.count("slots", 1, admin::kMaxSlots));
+  const admin::SlotsRequest request{.slots = static_cast<std::uint32_t>(slots)};
+  const std::string target = fmt::format("/admin/nodes/{}", *node);
+  co_return co_await post_for_table<http::Done>(call, target, request);
 }
 
 /// A command that sends one request without arguments.
-CommandSpec question_command(std::string path, std::string summary, std::string target,
-                             std::string examples,
-                             core::HttpMethod method = core::HttpMethod::get) {
+CommandSpec question_command(std::string path, std::string summary, AdminWork work,
+                             std::string examples) {
   return {.path = std::move(path),
           .summary = std::move(summary),
           .arguments = {},
           .flags = admin_flags(),
           .examples = std::move(examples),
-          .run = shows(kStreamAdmin, {method, std::move(target)}, admin_table)};
+          .run = calls(kStreamAdmin, std::move(work))};
 }
 
 CommandSpec stream_command() {
@@ -106,11 +128,10 @@ CommandSpec stream_command() {
           .examples =
               "  # Find out which node owns orders/eu\n"
               "  clouduler admin stream orders/eu\n",
-          .run = [](const Invocation& invocation) {
-            return show_response(invocation, kStreamAdmin,
-                                 {.target = stream_question(invocation.arguments.at(0))},
-                                 admin_table);
-          }};
+          .run = calls(kStreamAdmin, [](AdminCall& call) {
+            return get_and_show(call, stream_question(call.arguments.at(0)),
+                                reply_table<admin::StreamStatus>);
+          })};
 }
 
 CommandSpec transfer_command() {
@@ -140,7 +161,7 @@ CommandSpec slots_command() {
           .examples =
               "  # Give node 2 four times the default share of new streams\n"
               "  clouduler admin set-slots 2 --slots 4\n",
-          .run = set_slots,
+          .run = calls(kStreamAdmin, set_slots),
           .details =
               "Existing streams move only when the cluster is rebalanced. When the node restarts, "
               "its own --slots flag replaces this value."};
@@ -152,42 +173,42 @@ std::vector<CommandSpec> admin_commands() {
   std::vector<CommandSpec> commands;
   commands.push_back(question_command("admin cluster",
                                       "Show the cluster's status, format level and any data loss",
-                                      "/admin/cluster",
+                                      gets_table<admin::ClusterStatus>("/admin/cluster"),
                                       "  # Show the cluster as the local node sees it\n"
                                       "  clouduler admin cluster\n"));
   commands.push_back(question_command(
       "admin nodes", "List nodes with their epochs, addresses, heartbeats and streams",
-      "/admin/nodes",
+      gets_table<admin::StreamNodeList>("/admin/nodes"),
       "  # List the nodes of the stream cluster\n"
       "  clouduler admin nodes\n"));
   commands.push_back(stream_command());
   commands.push_back(transfer_command());
   commands.push_back(slots_command());
   for (CommandSpec& command : balance_commands()) commands.push_back(std::move(command));
-  commands.push_back(question_command("admin finalize-upgrade",
-                                      "Switch the cluster to the newest storage format",
-                                      "/admin/finalize-upgrade",
-                                      "  # Finalize after every node runs the new release\n"
-                                      "  clouduler admin finalize-upgrade\n",
-                                      core::HttpMethod::post));
+  commands.push_back(
+      question_command("admin finalize-upgrade", "Switch the cluster to the newest storage format",
+                       posts_for_table<admin::FinalizedUpgrade>("/admin/finalize-upgrade"),
+                       "  # Finalize after every node runs the new release\n"
+                       "  clouduler admin finalize-upgrade\n"));
   commands.back().details =
       "This step cannot be undone: afterwards, releases that cannot read the new format refuse to "
       "start.";
   commands.push_back(question_command(
       "admin believe-clock", "Accept a jump of the node's wall clock and resume stream expiry",
-      "/admin/believe-clock",
+      posts_for_table<admin::AcceptedClock>("/admin/believe-clock"),
       "  # Resume expiry after checking that the system time is correct\n"
-      "  clouduler admin believe-clock\n",
-      core::HttpMethod::post));
+      "  clouduler admin believe-clock\n"));
   commands.back().details =
       "When it deletes data by age, a node ignores a forward jump of its wall clock for an hour. "
       "This command makes one node use the new time immediately.";
-  commands.push_back(question_command(
-      "admin failovers", "List recent failovers and the duration of each phase", "/admin/failovers",
-      "  # List the failovers that the local node ran\n"
-      "  clouduler admin failovers\n"));
+  commands.push_back(question_command("admin failovers",
+                                      "List recent failovers and the duration of each phase",
+                                      gets_table<admin::StreamFailoverList>("/admin/failovers"),
+                                      "  # List the failovers that the local node ran\n"
+                                      "  clouduler admin failovers\n"));
   commands.back().details =
       "A node lists only the failovers that it has run since it started, so query every node.";
+  commands.push_back(admin_report_problems_command());
   return commands;
 }
 

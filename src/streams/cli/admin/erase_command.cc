@@ -9,41 +9,38 @@
 #include "base/cli/wait_flags.h"
 #include "base/core/encoding/duration.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/protocol/admin/retention.h"
 
 namespace app {
 namespace {
 
 constexpr std::chrono::milliseconds kErasurePoll(250);
 
-std::string spared_text(const ApiJson& status) {
-  const ApiJson spared = json_field::list(status, "spared");
-  if (spared.empty()) return "No fork, recorded backup or leftover WAL holds removed records.\n";
-  const std::uint64_t more = json_field::number(status, "unlisted_spared");
+std::string spared_text(const admin::ErasureStatus& status) {
+  if (status.spared.empty())
+    return "No fork, recorded backup or leftover WAL holds removed records.\n";
   return "These are spared, and may still hold removed records:\n" +
-         table_of(spared, {"kind", "name", "detail"}) +
-         (more == 0 ? "" : fmt::format("and {} more\n", more));
+         table_of(core::json_of(status.spared), {"kind", "name", "detail"}) +
+         (status.unlisted_spared == 0 ? "" : fmt::format("and {} more\n", status.unlisted_spared));
 }
 
-std::string erasure_wait_text(const ApiJson& status) {
-  std::vector<std::string> reasons;
-  for (const ApiJson& reason : json_field::list(status, "waiting_for")) {
-    if (reason.is_string()) reasons.push_back(reason.get<std::string>());
-  }
-  return fmt::format("waiting for {}", fmt::join(reasons, ", and for "));
+std::string erasure_wait_text(const admin::ErasureProgress& progress) {
+  return fmt::format("waiting for {}", fmt::join(progress.waiting_for, ", and for "));
 }
 
-std::string erasure_status_text(const ApiJson& status) {
-  if (!json_field::flag(status, "available")) {
+std::string erasure_status_text(const Reply<admin::ErasureStatus>& status) {
+  const admin::ErasureProgress& progress = status.progress;
+  if (!progress.available) {
     return "Nothing is erased until you run `clouduler admin finalize-upgrade`.\n";
   }
   std::string text = "No erasure is pending.\n";
-  if (json_field::flag(status, "pending")) {
-    text =
-        fmt::format("The oldest pending erasure has waited {}.\n",
-                    core::rounded_duration_text(json_field::number(status, "oldest_pending_ms")));
+  if (progress.pending) {
+    text = fmt::format(
+        "The oldest pending erasure has waited {}.\n",
+        core::rounded_duration_text(static_cast<std::uint64_t>(progress.oldest_pending_ms)));
   }
-  if (!json_field::list(status, "waiting_for").empty()) {
-    text += fmt::format("An erasure is running, and is {}.\n", erasure_wait_text(status));
+  if (!progress.waiting_for.empty()) {
+    text += fmt::format("An erasure is running, and is {}.\n", erasure_wait_text(progress));
   }
   return text + spared_text(status);
 }
@@ -51,27 +48,23 @@ std::string erasure_status_text(const ApiJson& status) {
 AdminTask admin_erase(AdminCall& call) {
   CO_TRY(const bool only_shows, call.flags.on("status"));
   CO_TRY(const WaitOptions wait, wait_options(call.flags));
-  if (only_shows) {
-    CO_TRY(const ApiJson status, co_await call.client.get("/admin/erasure"));
-    co_return call.show(status, erasure_status_text);
-  }
+  if (only_shows) co_return co_await get_and_show(call, "/admin/erasure", erasure_status_text);
   const auto deadline = wait.deadline();
-  CO_TRY(ApiJson status, co_await call.client.post("/admin/erasure", ApiJson()));
-  if (!wait.waits) co_return call.show(status, erasure_status_text);
-  const std::uint64_t round = json_field::number(status, "round");
-  if (round == 0) co_return call.client.unsupported("unexpected response");
-  while (json_field::number(status, "finished_round") < round) {
-    call.progress(erasure_wait_text(status));
+  CO_TRY(auto status, co_await call.client.post<admin::ErasureStatus>("/admin/erasure"));
+  if (!wait.waits) co_return call.show(status, erasure_status_text(status));
+  admin::ErasureProgress progress = status.progress;
+  while (progress.finished_round < status.progress.round) {
+    call.progress(erasure_wait_text(progress));
     if (std::chrono::steady_clock::now() >= deadline) {
       co_return core::fail(core::Errc::unavailable,
                            fmt::format("not finished within --timeout: {}. The erasure continues; "
                                        "see `clouduler admin erase --status` and the server logs",
-                                       erasure_wait_text(status)));
+                                       erasure_wait_text(progress)));
     }
     co_await pause_for(kErasurePoll);
-    CO_TRY(status, co_await call.client.get("/admin/erasure/progress"));
+    CO_TRY(progress, co_await call.client.get<admin::ErasureProgress>("/admin/erasure/progress"));
   }
-  CO_TRY(status, co_await call.client.get("/admin/erasure"));
+  CO_TRY(status, co_await call.client.get<admin::ErasureStatus>("/admin/erasure"));
   co_return call.show(status, "The removed records are erased.\n" + spared_text(status));
 }
 

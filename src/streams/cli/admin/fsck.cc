@@ -21,8 +21,6 @@
 namespace app {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
 constexpr const char* kFsckCommand = "fsck";
 constexpr auto kFsckPollPause = std::chrono::milliseconds(100);
 
@@ -31,8 +29,8 @@ int conclude(drivers::FindingSink& sink, const core::Result<void>& checked) {
   if (sink.written() && !checked) {
     return complain(kFsckCommand, "cannot run the check: " + checked.error().context, kUsage);
   }
-  const int printed =
-      finish(kFsckCommand, sink.written() ? print(line_of(sink.counts())) : sink.written());
+  const int printed = finish(
+      kFsckCommand, sink.written() ? print(drivers::line_of(sink.counts())) : sink.written());
   return sink.counts().damaged > 0 ? kFailed : printed;
 }
 
@@ -61,25 +59,19 @@ ports::Task<int> check_directory(ports::asio::any_io_executor executor, ServeOpt
 /// The node looks; this shows what it found.
 ports::Task<int> ask_node(ports::asio::any_io_executor executor, Endpoints endpoint) {
   AdminClient client(http_channel(executor, std::move(endpoint)), kStreamAdmin.name);
-  auto told = co_await client.post("/admin/fsck", nullptr);
-  while (told && told->value("running", false)) {
+  auto told = co_await client.post<admin::StorageCheck>("/admin/fsck");
+  while (told && told->running) {
     co_await pause_for(kFsckPollPause);
-    told = co_await client.get("/admin/fsck");
+    told = co_await client.get<admin::StorageCheck>("/admin/fsck");
   }
   if (!told) co_return complain(kFsckCommand, told.error().context, kUsage);
-  const std::string failure = told->value("failure", std::string());
-  if (!failure.empty()) {
-    co_return complain(kFsckCommand, "cannot run the check: " + failure, kUsage);
+  if (!told->failure.empty()) {
+    co_return complain(kFsckCommand, "cannot run the check: " + told->failure, kUsage);
   }
   std::string lines;
-  for (const Json& line : told->value("findings", Json::array())) {
-    lines += line.get<std::string>() + "\n";
-  }
-  const auto count = [&](const char* name) { return told->value(name, std::uint64_t{0}); };
-  const drivers::FsckCounts counts{count("entries"), count("records"), count("objects"),
-                                   count("bytes"), count("damaged")};
-  const int printed = finish(kFsckCommand, print(lines + line_of(counts)));
-  co_return counts.damaged > 0 ? kFailed : printed;
+  for (const std::string& line : told->findings) lines += line + "\n";
+  const int printed = finish(kFsckCommand, print(lines + drivers::line_of(told->counts)));
+  co_return told->counts.damaged > 0 ? kFailed : printed;
 }
 
 int run_online(const Flags& flags) {

@@ -1,6 +1,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <functional>
+#include <type_traits>
 #include <utility>
 
 #include "base/cli/client/admin_call.h"
@@ -10,100 +13,106 @@
 #include "base/core/encoding/duration.h"
 #include "streams/cli/retention_flags.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/protocol/admin/retention.h"
 
 namespace app {
 namespace {
 
-constexpr std::size_t kPreviewedStreams = 100;
+// These two return a limit as the flags take it.
 
-/// The row of a table, with the limits as the flags take them.
-ApiJson limits_row(ApiJson row) {
-  const auto is_limited = [&row](const char* name) { return json_field::number(row, name) > 0; };
-  const std::uint64_t age = json_field::number(row, "max_age_ms");
-  const std::uint64_t bytes = json_field::number(row, "max_bytes");
+std::string max_age_text(const stream::Retention& limits) {
   constexpr std::uint64_t kDayMs = 86'400'000;
-  const std::string age_text =
-      age % kDayMs == 0 ? fmt::format("{}d", age / kDayMs) : core::duration_text(age);
-  row["max_age"] = is_limited("max_age_ms") ? age_text : "unlimited";
-  row["max_bytes"] = is_limited("max_bytes") ? std::to_string(bytes) : "unlimited";
-  return row;
+  if (limits.max_age_ms.value_or(0) <= 0) return "unlimited";
+  const auto age = static_cast<std::uint64_t>(*limits.max_age_ms);
+  return age % kDayMs == 0 ? fmt::format("{}d", age / kDayMs) : core::duration_text(age);
 }
 
-std::string retention_defaults_text(const ApiJson& defaults) {
+std::string max_bytes_text(const stream::Retention& limits) {
+  return limits.max_bytes > 0 ? std::to_string(*limits.max_bytes) : "unlimited";
+}
+
+std::string retention_defaults_text(const Reply<admin::RetentionDefaults>& defaults) {
   ApiJson rows = ApiJson::array();
-  rows.push_back(limits_row(defaults.value("topics", ApiJson::object())));
-  rows.back()["default_for"] = "topics";
-  for (const ApiJson& one : json_field::list(defaults, "prefixes")) {
-    rows.push_back(limits_row(one));
-    rows.back()["default_for"] = fmt::format("prefix '{}'", json_field::text(one, "prefix"));
-  }
-  return table_of(rows, {"default_for", "max_age", "max_bytes"});
+  const auto add = [&rows](const std::string& scope, const stream::Retention& limits) {
+    rows.push_back({{"default_for", scope},
+                    {"max_age", max_age_text(limits)},
+                    {"max_bytes", max_bytes_text(limits)}});
+  };
+  add("topics", defaults.topics);
+  for (const auto& one : defaults.prefixes) add(fmt::format("prefix '{}'", one.prefix), one.limits);
+  return admin_table(rows);
 }
 
-std::string retention_change_text(const ApiJson& change) {
-  const std::uint64_t changed = json_field::number(change, "changed_streams");
+std::string retention_change_text(const admin::RetentionChange& change) {
+  const std::uint64_t changed = change.changed_streams;
   if (changed == 0) {
     return "No stream's limits change. Topics that are only compacted have none.\n";
   }
+  const auto transition = [](const std::string& before, const std::string& after) {
+    return before == after ? after : before + " -> " + after;
+  };
   ApiJson rows = ApiJson::array();
   bool has_age = false;
-  for (const ApiJson& one : json_field::list(change, "streams")) {
-    ApiJson row = limits_row(one);
-    const ApiJson previous = limits_row(one.value("previous", ApiJson::object()));
-    for (const char* name : {"max_age", "max_bytes"}) {
-      if (row[name] == previous[name]) continue;
-      row[name] = json_field::text(previous, name) + " -> " + json_field::text(row, name);
-    }
-    row["kind"] = json_field::flag(one, "is_partition") ? "partition" : "stream";
-    has_age = has_age || one.contains("max_age_ms");
-    rows.push_back(std::move(row));
+  for (const admin::StreamRetentionChange& one : change.streams) {
+    ApiJson& row = rows.emplace_back(core::json_of(one));
+    row["kind"] = one.is_partition ? "partition" : "stream";
+    row["max_age"] = transition(max_age_text(one.previous), max_age_text(one.limits));
+    row["max_bytes"] = transition(max_bytes_text(one.previous), max_bytes_text(one.limits));
+    has_age = has_age || one.limits.max_age_ms.has_value();
   }
   return table_of(rows, {"stream", "kind", "max_age", "max_bytes", "deleted_records",
                          "deleted_bytes", "remaining_records"}) +
          (changed > rows.size() ? fmt::format("and {} more\n", changed - rows.size()) : "") +
          fmt::format(
              "Streams with new limits: {}. Of these, {} lose about {} records ({} bytes) now.\n",
-             changed, json_field::number(change, "shortened_streams"),
-             json_field::number(change, "deleted_records"),
-             json_field::number(change, "deleted_bytes")) +
+             changed, change.shortened_streams, change.deleted_records, change.deleted_bytes) +
          (has_age
               ? "The remaining records may be just as old. All are deleted within about max_age.\n"
               : "");
 }
 
+using RetentionTask = ports::Task<core::Result<Reply<admin::RetentionChange>>>;
+
+RetentionTask send_retention_change(AdminCall& call, admin::StreamRetentionRequest request) {
+  CO_TRY(auto change,
+         co_await call.client.post<admin::RetentionChange>("/admin/retention/stream", request));
+  change.json.erase("next");
+  co_return change;
+}
+
 /// Sends the request for each page of streams, and adds up the responses.
-ports::Task<core::Result<ApiJson>> post_retention_pages(AdminCall& call, std::string target,
-                                                        ApiJson request) {
-  CO_TRY(ApiJson sum, co_await call.client.post(target, request));
-  while (sum["next"].is_number()) {
-    request["from"] = sum["next"];
-    CO_TRY(ApiJson page, co_await call.client.post(target, request));
-    for (const char* name :
-         {"changed_streams", "shortened_streams", "deleted_records", "deleted_bytes"}) {
-      sum[name] = json_field::number(sum, name) + json_field::number(page, name);
-    }
-    ApiJson& streams = sum["streams"];
-    for (const ApiJson& one : json_field::list(page, "streams")) streams.push_back(one);
-    std::stable_sort(streams.begin(), streams.end(), [](const ApiJson& left, const ApiJson& right) {
-      return json_field::number(left, "deleted_bytes") > json_field::number(right, "deleted_bytes");
-    });
-    while (streams.size() > kPreviewedStreams) streams.erase(streams.size() - 1);
-    sum["next"] = page["next"];
+RetentionTask send_retention_change(AdminCall& call, admin::ApplyRetentionRequest request) {
+  const std::string target = "/admin/retention/apply";
+  CO_TRY(auto sum, co_await call.client.post<admin::RetentionChange>(target, request));
+  while (sum.next) {
+    request.from = sum.next;
+    CO_TRY(const auto page, co_await call.client.post<admin::RetentionChange>(target, request));
+    sum.changed_streams += page.changed_streams;
+    sum.shortened_streams += page.shortened_streams;
+    sum.deleted_records += page.deleted_records;
+    sum.deleted_bytes += page.deleted_bytes;
+    sum.streams.insert(sum.streams.end(), page.streams.begin(), page.streams.end());
+    std::ranges::stable_sort(sum.streams, std::greater(),
+                             &admin::StreamRetentionChange::deleted_bytes);
+    sum.streams.resize(std::min(sum.streams.size(), admin::kMaxListedRetentions));
+    sum.next = page.next;
+    sum.json.update(core::json_of<admin::RetentionChange>(sum));
   }
-  sum.erase("next");
+  sum.json.erase("next");
   co_return sum;
 }
 
 /// Shows what the request would delete, and carries it out if the operator agrees.
-AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson request) {
+template <class Request>
+AdminTask preview_and_change(AdminCall& call, Request request) {
+  constexpr bool kIsOfStream = std::is_same_v<Request, admin::StreamRetentionRequest>;
   CO_TRY(const bool is_dry_run, call.flags.on("dry-run"));
   CO_TRY(const bool is_confirmed, call.flags.consent("yes"));
-  const bool is_of_stream = request.contains("stream");
-  if (is_of_stream) request["dry_run"] = true;
-  CO_TRY(const ApiJson preview, co_await post_retention_pages(call, target, request));
-  const bool needs_consent = !is_confirmed && json_field::number(preview, "changed_streams") > 0;
+  if constexpr (kIsOfStream) request.dry_run = true;
+  CO_TRY(const auto preview, co_await send_retention_change(call, request));
+  const bool needs_consent = !is_confirmed && preview.changed_streams > 0;
   if (is_dry_run || !call.json || needs_consent) {
-    const int shown = call.show(preview, retention_change_text);
+    const int shown = call.show(preview, retention_change_text(preview));
     if (is_dry_run && !call.json) tell("dry run: nothing was changed\n");
     if (is_dry_run || shown != kDone) co_return shown;
   }
@@ -114,20 +123,24 @@ AdminTask preview_and_change(AdminCall& call, std::string target, ApiJson reques
       co_return complain(call.command, "nothing was changed; to confirm, add --yes", kUsage);
     }
   }
-  if (is_of_stream) request["dry_run"] = false;
-  if (!is_of_stream) request["revision"] = json_field::number(preview, "revision");
-  CO_TRY(const ApiJson done, co_await post_retention_pages(call, target, request));
+  if constexpr (kIsOfStream) {
+    request.dry_run = false;
+  } else {
+    request.revision = preview.revision;
+  }
+  CO_TRY(const auto done, co_await send_retention_change(call, request));
   // The count covers only effective limits. A stored setting can change without affecting them.
-  std::string outcome = is_of_stream ? "Saved. The stream's effective limits stay the same.\n"
-                                     : "No effective limit was changed.\n";
-  if (json_field::number(done, "changed_streams") > 0) {
+  std::string outcome = kIsOfStream ? "Saved. The stream's effective limits stay the same.\n"
+                                    : "No effective limit was changed.\n";
+  if (done.changed_streams > 0) {
     outcome = "Changed. The nodes delete the records in the background.\n";
   }
   co_return call.show(done, outcome);
 }
 
-/// The body of a request of this action, from the flags that the action takes.
-core::Result<ApiJson> retention_request(const Flags& flags, const std::string& action) {
+/// Checks the flags of the action, and returns the scope and the limits that they specify.
+core::Result<admin::DefaultRetentionRequest> retention_request(const Flags& flags,
+                                                               const std::string& action) {
   const bool is_edit = action == "set" || action == "unset";
   const bool previews = action == "apply" || (is_edit && flags.is_set("stream"));
   const std::pair<const char*, bool> allowed[] = {{"prefix", action != "show"},
@@ -143,21 +156,18 @@ core::Result<ApiJson> retention_request(const Flags& flags, const std::string& a
     return flags.refuse("dry-run",
                         "does not apply to " + action + (is_edit ? " without --stream" : ""));
   }
-  ApiJson request = ApiJson::object();
-  TRY(const bool is_for_topics, flags.on("topics"));
-  if (is_for_topics) request["topics"] = true;
-  if (flags.is_set("stream")) request["stream"] = flags.text("stream");
-  if (flags.is_set("prefix")) request["prefix"] = flags.text("prefix");
-  if (is_edit && request.size() != 1) {
+  admin::DefaultRetentionRequest request;
+  TRY(request.topics, flags.on("topics"));
+  if (flags.is_set("prefix")) request.prefix = flags.text("prefix");
+  const std::array<bool, 3> scopes{request.topics, flags.is_set("prefix"), flags.is_set("stream")};
+  if (is_edit && std::ranges::count(scopes, true) != 1) {
     return core::fail(core::Errc::invalid,
                       action + " needs one of --prefix, --topics and --stream");
   }
-  TRY(const stream::Retention retention, retention_from(flags));
-  if (action == "set" && retention.empty()) {
+  TRY(request.limits, retention_from(flags));
+  if (action == "set" && request.limits.empty()) {
     return core::fail(core::Errc::invalid, "set needs --max-age, --max-bytes or both");
   }
-  if (retention.max_age_ms) request["max_age_ms"] = *retention.max_age_ms;
-  if (retention.max_bytes) request["max_bytes"] = *retention.max_bytes;
   return request;
 }
 
@@ -167,17 +177,20 @@ AdminTask admin_retention(AdminCall& call) {
     co_return core::fail(core::Errc::invalid,
                          fmt::format("unknown action '{}': use show, set, unset or apply", action));
   }
-  CO_TRY(const ApiJson request, retention_request(call.flags, action));
-  if (action == "show") {
-    CO_TRY(const ApiJson defaults, co_await call.client.get("/admin/retention"));
-    co_return call.show(defaults, retention_defaults_text);
+  CO_TRY(const auto request, retention_request(call.flags, action));
+  if (action == "show")
+    co_return co_await get_and_show(call, "/admin/retention", retention_defaults_text);
+  if (action == "apply") {
+    const admin::ApplyRetentionRequest apply{.prefix = request.prefix, .topics = request.topics};
+    co_return co_await preview_and_change(call, apply);
   }
-  if (action == "apply")
-    co_return co_await preview_and_change(call, "/admin/retention/apply", request);
-  if (request.contains("stream")) {
-    co_return co_await preview_and_change(call, "/admin/retention/stream", request);
+  if (call.flags.is_set("stream")) {
+    const admin::StreamRetentionRequest edit{.stream = call.flags.text("stream"),
+                                             .limits = request.limits};
+    co_return co_await preview_and_change(call, edit);
   }
-  CO_TRY(const ApiJson defaults, co_await call.client.post("/admin/retention/default", request));
+  CO_TRY(const auto defaults,
+         co_await call.client.post<admin::RetentionDefaults>("/admin/retention/default", request));
   co_return call.show(defaults, retention_defaults_text(defaults) +
                                     "Existing streams change only with `clouduler admin retention "
                                     "apply`.\n");

@@ -7,6 +7,7 @@
 #include "base/cli/client/admin_call.h"
 #include "base/core/encoding/size_unit.h"
 #include "base/ports/concurrency.h"
+#include "streams/cli/backup/backup_schedule.h"
 #include "streams/cli/backup/cluster_access.h"
 #include "streams/cli/backup/progress_line.h"
 #include "streams/cli/stream_commands.h"
@@ -68,7 +69,20 @@ ports::Task<core::Result<int>> make_backup(const RepositoryCall& call, Endpoints
   co_return print_written_backup(call, *written);
 }
 
+std::vector<FlagSpec> single_backup_flags() {
+  return admin_flags(
+      {{"to", "URL", "",
+        "Backup repository, created if necessary: a directory on this machine, file://DIR "
+        "or s3://BUCKET/PREFIX (required)"},
+       rate_limit_flag("32MiB"),
+       progress_timeout_flag("2m")});
+}
+
 int run_admin_backup(const Invocation& invocation) {
+  for (const FlagSpec& flag : backup_schedule_flags()) {
+    if (invocation.flags.is_set(flag.name))
+      return run_backup_schedule(invocation, single_backup_flags());
+  }
   const auto nodes = endpoints_of(invocation.flags, "admin-endpoint");
   if (!nodes) return complain(kBackupCommand, nodes.error());
   const auto transfer = transfer_options(invocation.flags, "copied");
@@ -82,27 +96,27 @@ int run_admin_backup(const Invocation& invocation) {
 }  // namespace
 
 CommandSpec admin_backup_command() {
-  return {.path = kBackupCommand,
-          .summary = "Back up a running stream cluster to a directory or bucket",
-          .arguments = {},
-          .flags = admin_flags(
-              {{"to", "URL", "",
-                "Backup repository, created if necessary: a directory on this machine, file://DIR "
-                "or s3://BUCKET/PREFIX (required)"},
-               rate_limit_flag("32MiB"),
-               progress_timeout_flag("2m")}),
-          .examples =
-              "  # Back up to a directory\n"
-              "  clouduler admin backup --to /mnt/backups/streams\n"
-              "  # Back up to a bucket at full speed\n"
-              "  clouduler admin backup --to s3://backups/streams --rate-limit 0\n",
-          .run = run_admin_backup,
-          .details =
-              "The backup contains every record that was acknowledged before it began, and clients "
-              "can keep writing. It copies only the data objects that the repository lacks, so the "
-              "same command resumes an interrupted backup. The data passes through this command, "
-              "which needs no access to the cluster's stores. If records are unreadable, the "
-              "command saves all others as a partial backup and exits with status 1."};
+  std::vector<FlagSpec> flags = single_backup_flags();
+  add_section(flags, "Schedule", backup_schedule_flags());
+  return {
+      .path = kBackupCommand,
+      .summary = "Back up a running stream cluster to a directory or bucket",
+      .arguments = {},
+      .flags = std::move(flags),
+      .examples =
+          "  # Back up to a directory\n"
+          "  clouduler admin backup --to /mnt/backups/streams\n"
+          "  # Back up to a bucket at full speed\n"
+          "  clouduler admin backup --to s3://backups/streams --rate-limit 0\n"
+          "  # Back up every hour, and keep the backups of a week\n"
+          "  clouduler admin backup --to /mnt/backups/streams --every 1h --prune-older-than 7d\n",
+      .run = run_admin_backup,
+      .details =
+          "The backup contains every record that was acknowledged before it began, and clients "
+          "can keep writing. It copies only the data objects that the repository lacks, so the "
+          "same command resumes an interrupted backup. The data passes through this command, "
+          "which needs no access to the cluster's stores. If records are unreadable, the "
+          "command saves all others as a partial backup and exits with status 1."};
 }
 
 }  // namespace app

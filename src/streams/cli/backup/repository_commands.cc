@@ -12,6 +12,7 @@
 #include "streams/cli/stream_commands.h"
 #include "streams/node/repository/backup_pruner.h"
 #include "streams/node/repository/backup_verifier.h"
+#include "streams/protocol/admin/backups.h"
 
 namespace app {
 namespace {
@@ -56,26 +57,26 @@ ports::Task<core::Result<int>> list_repository(const RepositoryCall& call) {
   co_return print_backup_catalog(catalog, call);
 }
 
-std::string recorded_backups_text(Json body) {
+std::string recorded_backups_text(const admin::RecordedBackups& list) {
   std::string text = "the cluster has recorded no complete backup\n";
-  if (body["age_ms"].is_number_unsigned() && body["completed"].is_array()) {
-    for (Json& row : body["completed"]) {
-      if (!row.is_object() || !row["bytes"].is_number_unsigned()) continue;
-      row["size"] = core::size_text(row["bytes"].get<std::uint64_t>());
+  if (list.age_ms) {
+    Json rows = Json::array();
+    for (const admin::CompletedBackup& backup : list.completed) {
+      rows.push_back(core::json_of(backup));
+      rows.back()["size"] = core::size_text(backup.bytes);
     }
-    text = table_of(body["completed"], {"id", "streams", "size", "location"}) +
+    text = table_of(rows, {"id", "streams", "size", "location"}) +
            fmt::format("the newest backup is {} old\n",
-                       core::rounded_duration_text(body["age_ms"].get<std::uint64_t>()));
+                       core::rounded_duration_text(static_cast<std::uint64_t>(*list.age_ms)));
   }
-  if (!body["running"].empty())
-    text += fmt::format("running backups: {}\n", body["running"].size());
+  if (!list.running.empty()) text += fmt::format("running backups: {}\n", list.running.size());
   return text;
 }
 
 AdminTask list_recorded_backups(AdminCall& call) {
   CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(0)));
   const Watchdog watchdog(call.command, timeout);
-  const auto body = co_await call.client.get("/admin/backups");
+  const auto body = co_await call.client.get<admin::RecordedBackups>("/admin/backups");
   if (body) co_return call.show(*body, recorded_backups_text(*body));
   if (body.error().status == 0) co_return complain(call.command, body.error());
   co_return tl::unexpected(body.error());

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
@@ -15,6 +14,8 @@
 #include "base/cli/wait_flags.h"
 #include "streams/cli/backup/watchdog.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/protocol/admin/balance.h"
+#include "streams/protocol/admin/cluster.h"
 
 namespace app {
 namespace {
@@ -23,13 +24,13 @@ using BalanceClock = std::chrono::steady_clock;
 
 constexpr auto kProgressPoll = std::chrono::milliseconds(200);
 
-std::string loads_text(const ApiJson& status) {
-  return admin_table(status.value("nodes", ApiJson::array()));
+std::string loads_text(const Reply<admin::Balance>& status) {
+  return admin_table(status.json.at("nodes"));
 }
 
-std::string plan_text(const ApiJson& status) {
-  const ApiJson moves = status.value("moves", ApiJson::array());
-  const std::uint64_t total = json_field::number(status, "total_moves");
+std::string plan_text(const Reply<admin::Balance>& status) {
+  const ApiJson& moves = status.json.at("moves");
+  const std::uint64_t total = status.total_moves;
   std::string text = loads_text(status) + "\n";
   if (total == 0) {
     text += "No stream needs to move.";
@@ -37,16 +38,13 @@ std::string plan_text(const ApiJson& status) {
     text += admin_table(moves) + fmt::format("\nStreams to move: {}", total);
     text += moves.size() < total ? fmt::format(" (the first {} are shown).", moves.size()) : ".";
   }
-  const bool is_automatic = status.value("auto", ApiJson()) == true;
-  return fmt::format("{} Automatic balancing is {}.\n{}", text, is_automatic ? "on" : "off",
-                     warnings_text(status));
+  return fmt::format("{} Automatic balancing is {}.\n{}", text, status.auto_ ? "on" : "off",
+                     warnings_text(status.warnings));
 }
 
-AdminTask post_and_show(AdminCall& call, const char* target, const char* field, ApiJson value,
-                        std::string text) {
-  ApiJson body;
-  body[field] = std::move(value);
-  CO_TRY(const ApiJson response, co_await call.client.post(target, std::move(body)));
+template <class Response, class Request>
+AdminTask post_and_show(AdminCall& call, const char* target, Request request, std::string text) {
+  CO_TRY(const auto response, co_await call.client.post<Response>(target, request));
   co_return call.show(response, text + "\n");
 }
 
@@ -54,14 +52,12 @@ AdminTask post_and_show(AdminCall& call, const char* target, const char* field, 
 ports::Task<core::Result<std::uint64_t>> run_steps(AdminCall& call, core::Time timeout) {
   const auto deadline = BalanceClock::now() + timeout;
   for (std::uint64_t moved = 0;;) {
-    CO_TRY(const ApiJson step, co_await call.client.post("/admin/balance/step", nullptr));
-    const std::uint64_t started = json_field::number(step, "started");
-    const std::uint64_t remaining = json_field::number(step, "remaining");
-    if (started + remaining + json_field::number(step, "pending") == 0) co_return moved;
-    moved += started;
-    const std::string reason = json_field::text(step, "waiting_for");
-    const std::string state = fmt::format("started {} of {} moves{}{}", moved, moved + remaining,
-                                          reason.empty() ? "" : "; waiting because ", reason);
+    CO_TRY(const auto step, co_await call.client.post<admin::BalanceStep>("/admin/balance/step"));
+    if (step.is_done()) co_return moved;
+    moved += step.started;
+    const std::string state =
+        fmt::format("started {} of {} moves{}{}", moved, moved + step.remaining,
+                    step.waiting_for.empty() ? "" : "; waiting because ", step.waiting_for);
     call.progress(state);
     if (BalanceClock::now() >= deadline) {
       co_return core::fail(
@@ -69,7 +65,7 @@ ports::Task<core::Result<std::uint64_t>> run_steps(AdminCall& call, core::Time t
           fmt::format("not finished within --timeout: {}. Run the command again to continue",
                       state));
     }
-    if (started == 0) co_await pause_for(kProgressPoll);
+    if (step.started == 0) co_await pause_for(kProgressPoll);
   }
 }
 
@@ -83,38 +79,39 @@ AdminTask rebalance(AdminCall& call) {
     const auto is_on = parse_switch(flags.text("auto"));
     if (!is_on) co_return flags.refuse("auto", "must be on or off");
     const std::string text = fmt::format("Automatic balancing is {}.", *is_on ? "on" : "off");
-    co_return co_await post_and_show(call, "/admin/balance", "auto", *is_on, text);
+    const admin::AutoBalanceRequest request{.auto_ = *is_on};
+    co_return co_await post_and_show<admin::AutoBalanceChange>(call, "/admin/balance", request,
+                                                               text);
   }
-  if (is_dry_run) {
-    CO_TRY(const ApiJson plan, co_await call.client.get("/admin/balance"));
-    co_return call.show(plan, plan_text);
-  }
+  if (is_dry_run) co_return co_await get_and_show(call, "/admin/balance", plan_text);
   const auto watchdog = Watchdog::for_whole_run(call.command, timeout);
   if (!call.json) {
-    CO_TRY(const ApiJson plan, co_await call.client.get("/admin/balance"));
+    CO_TRY(const auto plan, co_await call.client.get<admin::Balance>("/admin/balance"));
     if (const auto shown = print(plan_text(plan)); !shown) co_return finish(call.command, shown);
   }
   CO_TRY(const std::uint64_t moved, co_await run_steps(call, timeout));
-  CO_TRY(ApiJson status, co_await call.client.get("/admin/balance"));
-  status["moved"] = moved;
+  CO_TRY(auto status, co_await call.client.get<admin::Balance>("/admin/balance"));
+  status.json["moved"] = moved;
   std::string text;
   if (moved > 0) text = fmt::format("\n{}\nStreams moved: {}.\n", loads_text(status), moved);
   co_return call.show(status, text);
 }
 
-core::Result<std::uint64_t> node_argument(const AdminCall& call) {
+core::Result<admin::NodeModeRequest> node_argument(const AdminCall& call) {
   const std::string& text = call.arguments.at(0);
   const auto node = parse_count(text);
-  if (node && *node <= std::numeric_limits<std::uint32_t>::max()) return *node;
+  if (node && *node <= std::numeric_limits<std::uint32_t>::max()) {
+    return admin::NodeModeRequest{.node = static_cast<std::uint32_t>(*node)};
+  }
   return core::fail(core::Errc::invalid,
                     text + ": the node ID must be a whole number from 0 to 4294967295");
 }
 
-/// The number of streams that a draining node owns, from a response of /admin/nodes.
-core::Result<std::uint64_t> streams_left(const ApiJson& list, std::uint64_t node) {
-  for (const ApiJson& row : list.value("nodes", ApiJson::array())) {
-    if (json_field::number(row, "id") != node) continue;
-    if (json_field::text(row, "mode") == "draining") return json_field::number(row, "streams");
+/// The number of streams that a draining node owns.
+core::Result<std::uint64_t> streams_left(const admin::StreamNodeList& list, std::uint32_t node) {
+  for (const admin::StreamNode& row : list.nodes) {
+    if (row.id != node) continue;
+    if (row.mode == "draining") return row.streams;
     return core::fail(core::Errc::unavailable,
                       fmt::format("the drain of node {} was undone before it finished", node));
   }
@@ -122,24 +119,27 @@ core::Result<std::uint64_t> streams_left(const ApiJson& list, std::uint64_t node
 }
 
 AdminTask drain(AdminCall& call) {
-  CO_TRY(const std::uint64_t node, node_argument(call));
+  CO_TRY(const auto request, node_argument(call));
+  const std::uint32_t node = request.node;
   CO_TRY(const bool is_undo, call.flags.on("undo"));
   CO_TRY(const WaitOptions wait, wait_options(call.flags));
   if (is_undo) {
     const std::string text = fmt::format("Node {} receives streams again.", node);
-    co_return co_await post_and_show(call, "/admin/balance/undrain", "node", node, text);
+    co_return co_await post_and_show<admin::NodeModeChange>(call, "/admin/balance/undrain", request,
+                                                            text);
   }
   const auto watchdog = Watchdog::for_whole_run(call.command, wait.timeout);
   const auto deadline = wait.deadline();
-  const ApiJson body{{"node", node}};
-  CO_TRY(ApiJson reply, co_await call.client.post("/admin/balance/drain", body));
+  CO_TRY(auto reply,
+         co_await call.client.post<admin::NodeModeChange>("/admin/balance/drain", request));
   if (!wait.waits) co_return call.show(reply, fmt::format("Node {} is draining.\n", node));
   for (;;) {
-    CO_TRY(const ApiJson list, co_await call.client.get("/admin/nodes"));
+    CO_TRY(const auto list, co_await call.client.get<admin::StreamNodeList>("/admin/nodes"));
     CO_TRY(const std::uint64_t left, streams_left(list, node));
     if (left == 0) break;
+    const std::vector<std::string>& warnings = list.warnings;
     const std::string lines =
-        fmt::format("streams left on node {}: {}\n{}", node, left, warnings_text(list));
+        fmt::format("streams left on node {}: {}\n{}", node, left, warnings_text(warnings));
     call.progress(lines.substr(0, lines.size() - 1));
     if (BalanceClock::now() >= deadline) {
       co_return core::fail(
@@ -149,20 +149,22 @@ AdminTask drain(AdminCall& call) {
     }
     co_await pause_for(kProgressPoll);
   }
-  reply["streams"] = 0;
+  reply.json["streams"] = 0;
   co_return call.show(reply, fmt::format("Node {} is drained and can be stopped.\n", node));
 }
 
 AdminTask remove_node(AdminCall& call) {
-  CO_TRY(const std::uint64_t node, node_argument(call));
-  const std::string text = fmt::format("Node {} is removed.", node);
-  co_return co_await post_and_show(call, "/admin/balance/remove", "node", node, text);
+  CO_TRY(const auto request, node_argument(call));
+  const std::string text = fmt::format("Node {} is removed.", request.node);
+  co_return co_await post_and_show<admin::NodeModeChange>(call, "/admin/balance/remove", request,
+                                                          text);
 }
 
 AdminTask unpin(AdminCall& call) {
   const std::string& name = call.arguments.at(0);
-  return post_and_show(call, "/admin/balance/unpin", "stream", name,
-                       fmt::format("Stream {} is no longer pinned.", name));
+  return post_and_show<admin::UnpinResult>(call, "/admin/balance/unpin",
+                                           admin::UnpinRequest{.stream = name},
+                                           fmt::format("Stream {} is no longer pinned.", name));
 }
 
 CommandSpec rebalance_spec() {

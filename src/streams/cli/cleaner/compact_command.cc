@@ -62,7 +62,7 @@ class CompactSession {
 
   /// Returns the exit status.
   ports::Task<core::Result<int>> run() {
-    CO_TRY(const std::vector<TopicCompaction> topics, co_await statuses());
+    CO_TRY(const std::vector<CompactionStatus> topics, co_await statuses());
     if (topics.empty()) tell("no topic has compact in its cleanup.policy\n");
     if (options_.shows_status) {
       const std::string text = call_.json ? json_list_text(topics) : compaction_text(topics);
@@ -76,12 +76,12 @@ class CompactSession {
   }
 
  private:
-  ports::Task<core::Result<std::vector<TopicCompaction>>> statuses() {
+  ports::Task<core::Result<std::vector<CompactionStatus>>> statuses() {
     std::vector<std::string> names = options_.topics;
     if (names.empty()) {
       CO_TRY(names, co_await client_.topics());
     }
-    std::vector<TopicCompaction> topics;
+    std::vector<CompactionStatus> topics;
     for (const std::string& name : names) {
       auto status = co_await client_.status(name);
       if (!status) co_return about_topic(name, status.error());
@@ -92,9 +92,9 @@ class CompactSession {
 
   /// Fails before any change if one of the named topics cannot be compacted.
   core::Result<std::vector<CompactionRun>> plan_runs(
-      const std::vector<TopicCompaction>& topics) const {
+      const std::vector<CompactionStatus>& topics) const {
     std::vector<CompactionRun> runs;
-    for (const TopicCompaction& status : topics) {
+    for (const CompactionStatus& status : topics) {
       const auto allowed = check_compactable(status, options_.enables);
       if (!allowed && !options_.topics.empty()) return about_topic(status.topic, allowed.error());
       runs.push_back({.before = status, .error = allowed ? "" : allowed.error().context});
@@ -102,14 +102,14 @@ class CompactSession {
     return runs;
   }
 
-  ports::Task<core::Result<void>> enable(std::vector<TopicCompaction> topics) {
+  ports::Task<core::Result<void>> enable(std::vector<CompactionStatus> topics) {
     if (options_.topics.empty()) {
       const std::optional<std::string> all;
       CO_TRY_VOID(co_await client_.enable(all));
       tell("compaction is enabled for all topics; it removes superseded records permanently\n");
       co_return core::Result<void>{};
     }
-    for (const TopicCompaction& status : topics) {
+    for (const CompactionStatus& status : topics) {
       if (status.compaction == "on") continue;
       const std::optional<std::string> topic = status.topic;
       const auto enabled = co_await client_.enable(topic);
@@ -151,10 +151,10 @@ class CompactSession {
     }
   }
 
-  ports::Task<core::Result<TopicCompaction>> wait_for(CompactionRun one) {
+  ports::Task<core::Result<CompactionStatus>> wait_for(CompactionRun one) {
     const std::string topic = one.before.topic;
     for (auto pause = kFirstCompactPoll;; pause = std::min(pause * 2, kLongestCompactPoll)) {
-      CO_TRY(TopicCompaction now, co_await status_through_outage(topic));
+      CO_TRY(CompactionStatus now, co_await status_through_outage(topic));
       CO_TRY(const std::size_t unfinished, unfinished_partitions(one, now));
       if (unfinished == 0) co_return now;
       const std::string state =
@@ -168,7 +168,7 @@ class CompactSession {
     }
   }
 
-  ports::Task<core::Result<TopicCompaction>> status_through_outage(std::string topic) {
+  ports::Task<core::Result<CompactionStatus>> status_through_outage(std::string topic) {
     for (;;) {
       auto status = co_await client_.status(topic);
       if (status) reached_at_ = CompactClock::now();

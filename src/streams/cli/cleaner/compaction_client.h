@@ -19,7 +19,7 @@ class CompactionClient {
   ports::Task<core::Result<std::vector<std::string>>> topics();
 
   /// The topic's status, including the details from each owner that responds.
-  ports::Task<core::Result<TopicCompaction>> status(std::string topic);
+  ports::Task<core::Result<CompactionStatus>> status(std::string topic);
 
   /// Without `topic`, it enables compaction for all topics.
   ports::Task<core::Result<void>> enable(std::optional<std::string> topic);

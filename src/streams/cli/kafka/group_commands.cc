@@ -249,8 +249,7 @@ std::vector<CommandSpec> group_commands() {
                   .examples = "  # Delete the group workers\n"
                               "  clouduler group delete workers\n",
                   .run = group_delete,
-                  .details = "The group must have no active members.",
-                  .alias = "rm"},
+                  .details = "The group must have no active members."},
   };
 }
 

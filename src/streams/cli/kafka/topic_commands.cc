@@ -249,8 +249,7 @@ std::vector<CommandSpec> topic_commands() {
                   .flags = with_kafka({}),
                   .examples = "  # Delete the topic orders\n"
                               "  clouduler topic delete orders\n",
-                  .run = topic_delete,
-                  .alias = "rm"},
+                  .run = topic_delete},
   };
 }
 

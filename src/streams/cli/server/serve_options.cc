@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t kMost = std::numeric_limits<std::int64_t>::max();
 
-/// At most twenty objects a second: docs/internals/decisions/0015 has what that costs.
+/// At most twenty objects a second: docs/internals/s3.md has what that costs.
 constexpr core::Time kS3Flush = 50ms;
 // A takeover reads each WAL record with a request of its own.
 constexpr std::uint64_t kS3UploadRecords = 500;

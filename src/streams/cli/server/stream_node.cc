@@ -126,7 +126,7 @@ constexpr core::Time kRelaySlack = std::chrono::seconds(30);
 }  // namespace
 
 /// Connections on the logic thread cost no change of threads, which on two cores is worth more than
-/// a second thread: docs/internals/decisions/0010.
+/// a second thread: docs/internals/http-server.md.
 std::size_t network_threads(const ServeOptions& options) {
   if (options.network_threads) return *options.network_threads;
   const std::size_t cores = std::thread::hardware_concurrency();
@@ -276,7 +276,7 @@ ports::Task<void> StreamNode::live() {
     (void)complain("serve", started.error().context, 0);
     std::_Exit(is_refused ? kUsage : kFailed);
   }
-  co_await ports::first_of(stop_when_asked(), doorkeeper_.run_expiry());
+  co_await ports::first_of(stop_when_asked(), doorkeeper_.run_expiry(), admin_->watch_problems());
 }
 
 ports::Task<void> StreamNode::stop_when_asked() {
@@ -389,7 +389,10 @@ void StreamNode::make_admin() {
   admin.begin_fsck = [this] {
     fsck_ = std::make_unique<OnlineFsck>(logic_.get_executor(), *log_, options_);
   };
-  admin.fsck = [this] { return fsck_ ? fsck_->facts() : drivers::FsckFacts(); };
+  admin.fsck = [this] { return fsck_ ? fsck_->facts() : admin::StorageCheck(); };
+  if (const adapters::CertificateFiles* certificate = listeners_.certificate()) {
+    admin.certificate_end = [certificate] { return certificate->ends_ms(); };
+  }
   admin_ = std::make_unique<drivers::NodeAdmin>(*node_, std::move(admin));
 }
 
@@ -444,7 +447,7 @@ ports::Task<void> StreamNode::stop() {
   backups_->stop();
   guard_.enter("a running fsck to end");
   if (fsck_) fsck_->give_up();
-  while (admin_->fsck().is_running) co_await timers_.sleep_until(timers_.now() + kCheckPause);
+  while (admin_->fsck().running) co_await timers_.sleep_until(timers_.now() + kCheckPause);
   guard_.enter("storage to accept buffered records");
   if (const auto stopped = co_await node_->stop_engine(); !stopped) {
     // Nothing is lost: the write-ahead log has it, and the next start replays it.

@@ -33,6 +33,7 @@ class AppendQueue final : private WalWriterEvents {
   void open(std::unique_ptr<ports::Wal> wal);
   /// Makes can_write() fail with `why` until open() is called.
   void refuse(core::Error why) { refusal_ = std::move(why); }
+  const std::optional<core::Error>& refusal() const { return refusal_; }
   /// Requires an idle writer.
   void close() { writer_.reset(); }
   /// Null before open() and after close().

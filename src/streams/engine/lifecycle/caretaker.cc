@@ -8,12 +8,12 @@
 
 #include "base/core/encoding/duration.h"
 #include "base/ports/concurrency.h"
-#include "streams/engine/lifecycle/clock_warnings.h"
 #include "streams/engine/lifecycle/expire_stream.h"
 #include "streams/engine/lifecycle/forget_stream.h"
 #include "streams/model/archive/merge_sources.h"
 #include "streams/model/backup/backup_rules.h"
 #include "streams/model/erasure/erasure_plan.h"
+#include "streams/model/health/problems.h"
 #include "streams/model/state/rollback_audit.h"
 
 namespace drivers {
@@ -139,7 +139,8 @@ void Caretaker::doubt_clock() {
     context_.assume_all_used();
   doubted_ = doubted;
   if (!is_news) return;
-  context_.log_line(doubted == 0 ? "the wall clock is trusted again" : clock_jump_warning(doubted));
+  context_.log_line(doubted == 0 ? "the wall clock is trusted again"
+                                 : stream::clock_jump_warning(doubted));
 }
 
 /// Reservations that nobody uploads for: of this life, which nobody else can tell, if the answer to

@@ -200,7 +200,9 @@ Task<core::Error> LogArchive::run() {
   for (;;) {
     while (rounds_begun_ == rounds_requested_) co_await requested_.wait();
     rounds_begun_ += 1;
+    rounds_.begin(timers_.now());
     auto result = co_await run_round();
+    rounds_.end(result);
     if (!result && (result.error().code == Errc::fenced || result.error().code == Errc::corrupt)) {
       co_return result.error();
     }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "base/cluster/attempts.h"
 #include "streams/engine/log/log_carrier.h"
 #include "streams/engine/log/proposer.h"
 #include "streams/model/archive/log_tail.h"
@@ -56,9 +57,12 @@ class LogArchive final : public LogCarrier {
   /// How often a round has found that no recovery has started.
   std::uint64_t generation_checks() const { return generation_checks_; }
   std::uint64_t failures() const { return failures_; }
+  const cluster::Attempts& rounds() const { return rounds_; }
   /// Whether the last write found the store full.
   bool is_store_full() const { return !result_ && result_.error().code == core::Errc::full; }
 
+  /// The passes of ArchiveKeeper.
+  cluster::Attempts upkeep;
   /// Asks the WAL to carry entries. Unset while the node has no WAL.
   std::function<void()> request_carry;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
@@ -97,6 +101,7 @@ class LogArchive final : public LogCarrier {
   std::uint64_t rounds_begun_ = 0;
   std::uint64_t rounds_done_ = 0;
   core::Result<void> result_;  // Of the last round.
+  cluster::Attempts rounds_;
   ports::Signal requested_;
   ports::Signal changed_;
 };

@@ -8,6 +8,7 @@
 #include "base/core/result.h"
 #include "base/ports/task.h"
 #include "streams/model/loss/lost_records.h"
+#include "streams/protocol/admin/damage.h"
 
 namespace drivers {
 
@@ -19,14 +20,9 @@ struct AbandonObjectsRequest {
   core::Time timeout{};       // Nothing is proposed after this time.
 };
 
-struct DamagedObject {
-  std::string name;
-  std::string reason;
-};
-
 struct AbandonObjectsPage {
   std::uint64_t checked = 0;
-  std::vector<DamagedObject> objects{};
+  std::vector<admin::DamagedObject> objects{};
   std::vector<stream::LostRange> ranges{};
   std::optional<core::ObjectId> next{};  // The next request's `from`; none after the last object.
 };

@@ -175,7 +175,7 @@ void WalWriter::finish(Flush& flush, const core::Result<ports::WalRecord>& resul
   CHECK(!in_flight_.empty() && in_flight_.front().get() == &flush);
   const std::shared_ptr<Flush> held = std::move(in_flight_.front());
   in_flight_.pop_front();
-  is_failing_ = !result;
+  failure_ = result ? std::nullopt : std::optional(result.error());
   if (flush.is_undone) {
     CHECK(!result);  // The port promised that what follows a failed append fails too.
     return;

@@ -80,7 +80,8 @@ class WalWriter {
   /// How long the oldest write that is under way has been.
   core::Time stuck_for() const;
   /// Whether the most recently finished write failed.
-  bool is_failing() const { return is_failing_; }
+  bool is_failing() const { return failure_.has_value(); }
+  const std::optional<core::Error>& failure() const { return failure_; }
 
   ports::Wal& wal() { return *wal_; }
   bool is_idle() const { return in_flight_.empty() && pending_.empty(); }
@@ -139,7 +140,7 @@ class WalWriter {
   std::optional<core::Error> lost_;
   bool is_watched_ = false;
   bool is_asking_ = false;  // ask_again() is waiting.
-  bool is_failing_ = false;
+  std::optional<core::Error> failure_;
   Histogram flush_times_;
   ports::Signal idle_;
   std::shared_ptr<Life> life_;

@@ -25,6 +25,7 @@ ports::Task<void> Uploader::run() {
   bool was_dirty = false;
   while (!is_stopping_) {
     if (!has_work()) {
+      context_.uploads = {};
       was_dirty = false;
       is_backup_waiting_ = false;
       co_await wait_for_work();
@@ -104,7 +105,9 @@ ports::Task<core::Result<void>> Uploader::upload_round(bool spares_segments) {
   is_uploading_ = true;
   uploaded_sequence_ = trimmer_.next_sequence();
   UploadRound round(context_, backup_, segments_, trimmer_, slice_);
+  context_.uploads.begin(context_.ports.timers.now());
   auto result = co_await round.run(spares_segments);
+  context_.uploads.end(result);
   is_rest_left_ = round.has_rest();
   is_uploading_ = false;
   if (!result) context_.stats.upload_failures += 1;

@@ -7,6 +7,7 @@
 
 #include "streams/http/admin_service.h"
 #include "streams/node/admin/loss_list.h"
+#include "streams/node/admin/problem_watch.h"
 #include "streams/node/node.h"
 
 namespace drivers {
@@ -20,39 +21,41 @@ struct NodeAdminOptions {
   std::function<void(std::vector<Sample>&)> add_samples = [](std::vector<Sample>&) {};
   /// Starts an online fsck. It is not called while one is running.
   std::function<void()> begin_fsck = [] {};
-  std::function<FsckFacts()> fsck = [] { return FsckFacts(); };
+  std::function<admin::StorageCheck()> fsck = [] { return admin::StorageCheck(); };
+  ProblemWatch::CertificateEnd certificate_end{};
 };
 
 /// Reports the state of a running node and its cluster to the admin API.
 class NodeAdmin final : public AdminService {
  public:
   explicit NodeAdmin(Node& node, NodeAdminOptions options = {})
-      : node_(node), options_(std::move(options)) {}
+      : node_(node), options_(std::move(options)), watch_(node, options_.certificate_end) {}
 
   void set_stopping() { is_stopping_ = true; }
+  ports::Task<void> watch_problems() { return watch_.run(); }
 
-  Readiness readiness() override;
-  ports::Task<ClusterFacts> cluster() override;
-  ports::Task<std::vector<NodeFacts>> nodes() override;
-  std::vector<std::string> warnings() override;
-  std::optional<StreamPlace> stream(const std::string& name) override;
-  std::vector<FailoverFacts> failovers() override;
-  ports::Task<std::vector<TopicFacts>> topics(durable::ListQuery wanted) override;
+  admin::NodeReadiness readiness() override;
+  admin::Status status() override;
+  ports::Task<admin::ClusterStatus> cluster() override;
+  ports::Task<admin::StreamNodeList> nodes() override;
+  std::optional<admin::StreamStatus> stream(const std::string& name) override;
+  admin::StreamFailoverList failovers() override;
+  ports::Task<admin::TopicPage> topics(durable::ListQuery wanted) override;
   std::vector<Sample> samples() override;
   ports::Task<core::Result<void>> transfer(std::string name, core::NodeId to, bool pins) override;
   ports::Task<core::Result<void>> set_slots(core::NodeId node, std::uint32_t slots) override;
   ports::Task<core::Result<std::uint32_t>> finalize_upgrade() override;
   core::WallMs believe_clock() override;
   void begin_fsck() override;
-  FsckFacts fsck() override { return options_.fsck(); }
+  admin::StorageCheck fsck() override { return options_.fsck(); }
 
  private:
   const Engine& engine() const { return *node_.engine(); }
   std::optional<core::NodeId> lease_holder() const;
-  std::vector<std::string> damage() const;
 
   Node& node_;
   const NodeAdminOptions options_;
+  ProblemWatch watch_;
   LossCount losses_;
   bool is_stopping_ = false;
 };

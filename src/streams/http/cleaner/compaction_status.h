@@ -1,20 +1,18 @@
 #pragma once
 
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "base/core/result.h"
 #include "base/ports/task.h"
 #include "streams/engine/engine.h"
 #include "streams/model/cleaner/cleaner_rules.h"
+#include "streams/protocol/admin/compaction.h"
 #include "streams/protocol/http/list.h"
 
 namespace drivers {
 
 // The state of key compaction, in the form of docs/reference/admin-api.md. These functions run on
 // the logic thread.
-
-using CompactionReply = ports::Task<core::Result<nlohmann::ordered_json>>;
 
 /// Returns a view that contains the topic. invalid: the name is malformed. not_found: the topic is
 /// missing even after this node has read the command log to its end.
@@ -25,12 +23,15 @@ ports::Task<core::Result<stream::ViewPtr>> view_with_topic(const LocalNode& engi
 stream::Compaction topic_compaction(const stream::View& view, const std::string& topic);
 
 /// The topic and its partitions, as the command log describes them.
-CompactionReply topic_compaction_status(const Engine& engine, std::string topic);
+ports::Task<core::Result<admin::TopicCompaction>> topic_compaction_status(const Engine& engine,
+                                                                          std::string topic);
 
 /// One page of the topics whose cleanup.policy includes compact, without their partitions.
-CompactionReply list_compacted_topics(const Engine& engine, durable::ListQuery query);
+ports::Task<admin::CompactedTopicPage> list_compacted_topics(const Engine& engine,
+                                                             durable::ListQuery query);
 
 /// The partitions of the topic that this node owns, with the details that no other node has.
-CompactionReply owner_compaction_status(const Engine& engine, std::string topic);
+ports::Task<core::Result<admin::OwnerCompaction>> owner_compaction_status(const Engine& engine,
+                                                                          std::string topic);
 
 }  // namespace drivers

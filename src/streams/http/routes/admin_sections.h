@@ -4,12 +4,11 @@
 #include <string>
 #include <string_view>
 
-#include "base/drivers/router/router.h"
+#include "base/drivers/router/typed_handler.h"
 #include "streams/http/admin_handler.h"
 
 namespace drivers {
 
-using AdminJson = nlohmann::ordered_json;
 using AdminSection = RouteSection<AdminParts>;
 
 inline constexpr std::array kAdminErrors{http::ErrorStatus{core::Errc::full, 503}};

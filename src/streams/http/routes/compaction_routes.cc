@@ -1,5 +1,6 @@
 #include <optional>
-#include <string>
+#include <utility>
+#include <variant>
 
 #include "streams/http/cleaner/compaction_control.h"
 #include "streams/http/cleaner/compaction_status.h"
@@ -11,7 +12,10 @@ namespace {
 
 constexpr std::size_t kMaxCompactionBody = 2'048;  // Fits the longest topic name, escaped.
 
-JsonTask get_compaction(AdminParts& parts, JsonRequest& request) {
+using TopicsOrTopic = std::variant<admin::CompactedTopicPage, admin::TopicCompaction>;
+
+ports::Task<core::Result<TopicsOrTopic>> get_compaction(AdminParts& parts,
+                                                        const JsonRequest& request) {
   Engine& engine = *parts.node->engine();
   const auto query = http::Query::parse(request.query);
   if (!query) co_return core::fail(core::Errc::invalid, query.error().text);
@@ -23,28 +27,18 @@ JsonTask get_compaction(AdminParts& parts, JsonRequest& request) {
   co_return co_await list_compacted_topics(engine, *page);
 }
 
-/// Returns the topic if it is the only field.
-std::optional<std::string> topic_in_body(const AdminJson& body) {
-  const auto topic = body.find("topic");
-  if (body.size() != 1 || topic == body.end() || !topic->is_string()) return std::nullopt;
-  return topic->get<std::string>();
+ports::Task<core::Result<void>> post_enable(AdminParts& parts,
+                                            admin::EnableCompactionRequest body) {
+  if (body.topic ? body.all.has_value() : body.all != true) {
+    co_return body_must_be(R"({"topic":NAME} or {"all":true})");
+  }
+  co_return co_await enable_compaction(*parts.node->engine(), body.topic);
 }
 
-JsonTask post_enable(AdminParts& parts, JsonRequest& request) {
-  Engine& engine = *parts.node->engine();
-  const std::optional<std::string> topic = topic_in_body(request.body);
-  const AdminJson all{{"all", true}};
-  if (!topic && request.body != all) co_return body_must_be(R"({"topic":NAME} or {"all":true})");
-  co_return done_json(co_await enable_compaction(engine, topic));
-}
-
-JsonTask post_run(AdminParts& parts, JsonRequest& request) {
-  Engine& engine = *parts.node->engine();
-  const std::optional<std::string> topic = topic_in_body(request.body);
-  if (!topic) co_return body_must_be(R"({"topic":NAME})");
-  CO_TRY(const std::uint64_t index, co_await request_compaction(engine, *topic));
-  AdminJson reply{{"request_index", index}};
-  co_return reply;
+ports::Task<core::Result<admin::RequestedCompaction>> post_run(AdminParts& parts,
+                                                               admin::CompactionRequest body) {
+  CO_TRY(const std::uint64_t index, co_await request_compaction(*parts.node->engine(), body.topic));
+  co_return admin::RequestedCompaction{.request_index = index};
 }
 
 }  // namespace
@@ -52,20 +46,17 @@ JsonTask post_run(AdminParts& parts, JsonRequest& request) {
 AdminSection compaction_section() {
   // clang-format off
   return {"Key compaction", {
-    {http::kRead, "/admin/compaction", http::kViewer, http::kNoBody, get_compaction,
+    {http::kRead, "/admin/compaction", http::kViewer, http::kNoBody, typed<get_compaction>(),
      "Lists the topics whose `cleanup.policy` includes `compact`, paged like a stream listing. "
      "With `topic`, returns that topic with its `partitions` and `applied_index`.",
-     {.query = "{topic?:str, prefix?:str, start_after?:str, limit?:1..10000}",
-      .response = R"({available:bool, enabled_for_all:bool, topics:[TopicCompaction],
-        next_start_after?:str}|TopicCompaction)"}},
-    {http::kPost, "/admin/compaction/enable", http::kOperator, kMaxCompactionBody, post_enable,
+     {.query = "{topic?:str, prefix?:str, start_after?:str, limit?:1..10000}"}},
+    {http::kPost, "/admin/compaction/enable", http::kOperator, kMaxCompactionBody,
+     typed<post_enable>(),
      "Enables compaction for topics from before format level 9. They lose their superseded "
-     "records permanently.",
-     {.request = "{topic:str}|{all:bool}", .response = "{done:bool}"}},
-    {http::kPost, "/admin/compaction/run", http::kOperator, kMaxCompactionBody, post_run,
+     "records permanently."},
+    {http::kPost, "/admin/compaction/run", http::kOperator, kMaxCompactionBody, typed<post_run>(),
      "Compacts a topic now. The run has finished when `requested` is false at an `applied_index` "
-     "of at least `request_index`. Returns 409 for a topic that is `not_enabled`.",
-     {.request = "{topic:str}", .response = "{request_index:int}"}},
+     "of at least `request_index`. Returns 409 for a topic that is `not_enabled`."},
   }};
   // clang-format on
 }

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
 
 #include "base/core/encoding/number.h"
@@ -19,26 +18,11 @@ namespace {
 /// Limits the size of a report. `is_all` is false in a truncated one.
 constexpr std::size_t kMaxReportedOffsets = 10'000;
 
-AdminJson group_json(const GroupStanding& group) {
-  AdminJson positions = AdminJson::array();
-  for (const GroupStanding::Position& one : group.positions) {
-    positions.push_back(AdminJson{{"topic", one.topic},
-                                  {"partition", one.partition},
-                                  {"committed", one.committed},
-                                  {"end", one.end},
-                                  {"lag", one.end - std::min(one.end, one.committed)}});
-  }
-  return AdminJson{{"name", group.name},
-                   {"state", group.state},
-                   {"members", group.members},
-                   {"positions", std::move(positions)}};
-}
-
 core::HttpResponse report_response(const JsonResult& result) {
   if (result) return durable::answer_json(200, *result);
   const http::ErrorStatus mapped = http::status_of(result.error().code, kAdminErrors);
-  return durable::answer_json(mapped.status,
-                              {{"error", mapped.code}, {"message", result.error().context}});
+  return durable::answer_json(
+      mapped.status, core::json_of(http::Error{std::string(mapped.code), result.error().context}));
 }
 
 /// Returns an error or a redirect to `target`, unless `id` is the ID of this node.
@@ -67,18 +51,15 @@ ports::Task<core::HttpResponse> group_report(Engine& engine, GroupCoordinator& g
   if (const std::string id = parsed ? parsed->first("node") : "?"; !id.empty()) {
     if (auto response = unless_local(engine, id, kGroupReportPath)) co_return std::move(*response);
   }
-  const auto standings = co_await groups.admin.standings(kMaxReportedOffsets);
+  auto standings = co_await groups.admin.standings(kMaxReportedOffsets);
   if (!standings) {
     co_return report_response(core::fail(core::Errc::unavailable, standings.error().context));
   }
-  AdminJson list = AdminJson::array();
   std::size_t offsets = 0;
-  for (const GroupStanding& group : *standings) {
-    offsets += group.positions.size();
-    list.push_back(group_json(group));
-  }
-  AdminJson report{{"groups", std::move(list)}, {"is_all", offsets < kMaxReportedOffsets}};
-  co_return report_response(std::move(report));
+  for (const admin::ConsumerGroup& group : *standings) offsets += group.positions.size();
+  const admin::ConsumerGroupList list{.groups = std::move(*standings),
+                                      .is_all = offsets < kMaxReportedOffsets};
+  co_return report_response(core::json_of(list));
 }
 
 ports::Task<core::HttpResponse> compaction_report(Engine& engine, std::string query) {
@@ -90,7 +71,8 @@ ports::Task<core::HttpResponse> compaction_report(Engine& engine, std::string qu
     co_return std::move(*response);
   }
   std::string topic = parsed->first("topic");
-  co_return report_response(co_await owner_compaction_status(engine, std::move(topic)));
+  const auto status = co_await owner_compaction_status(engine, std::move(topic));
+  co_return report_response(response_json(status));
 }
 
 }  // namespace drivers

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 #include "streams/http/routes/admin_sections.h"
 #include "streams/model/features.h"
@@ -15,134 +15,63 @@ namespace {
 
 constexpr std::size_t kMaxRetentionBody = 8'192;  // Fits the longest name, escaped.
 
-/// The fields of all three requests.
-struct RetentionBody {
-  std::optional<std::string> prefix;
-  std::optional<std::string> stream;
-  std::optional<std::uint64_t> revision;
-  std::uint64_t from = 0;
-  bool is_for_topics = false;
-  bool is_dry_run = false;
-  stream::Retention retention;
-};
-
-/// Returns false if the value has the wrong type or is out of range.
-bool read_retention_field(RetentionBody& body, const std::string& name, const AdminJson& value) {
-  if (name == "prefix" || name == "stream") {
-    if (!value.is_string()) return false;
-    auto& text = name == "prefix" ? body.prefix : body.stream;
-    text = bare_stream_name(value.get<std::string>());
-    return text->size() <= stream::kMaxNameBytes;
-  }
-  if (name == "topics" || name == "dry_run") {
-    (name == "topics" ? body.is_for_topics : body.is_dry_run) = value == true;
-    return value.is_boolean();
-  }
-  const bool is_count = value.is_number_unsigned() &&
-                        value.get<std::uint64_t>() <= std::numeric_limits<std::int64_t>::max();
-  if (name == "from" || name == "revision") {
-    if (is_count && name == "from") body.from = value.get<std::uint64_t>();
-    if (is_count && name == "revision") body.revision = value.get<std::uint64_t>();
-    return is_count;
-  }
-  if (!value.is_number_integer() || (value.is_number_unsigned() && !is_count)) return false;
-  stream::Retention& retention = body.retention;
-  (name == "max_age_ms" ? retention.max_age_ms : retention.max_bytes) = value.get<std::int64_t>();
-  return stream::is_valid(retention);
+core::Result<std::string> retention_name(const char* field, std::string name) {
+  name = bare_stream_name(std::move(name));
+  if (name.size() <= stream::kMaxNameBytes) return name;
+  return core::fail(core::Errc::invalid, fmt::format("'{}' must have at most {} bytes, not {}",
+                                                     field, stream::kMaxNameBytes, name.size()));
 }
 
-core::Result<RetentionBody> parse_retention_body(const AdminJson& json,
-                                                 const std::vector<std::string_view>& fields) {
-  RetentionBody body;
-  for (const auto& [name, value] : json.items()) {
-    if (std::ranges::find(fields, name) == fields.end()) {
-      return core::fail(core::Errc::invalid, fmt::format("unknown field '{}': the body takes {}",
-                                                         name, fmt::join(fields, ", ")));
-    }
-    if (read_retention_field(body, name, value)) continue;
-    return core::fail(
-        core::Errc::invalid,
-        fmt::format(
-            "invalid {} {}: max_age_ms is -1 or from {} to {}, max_bytes is -1 or positive, "
-            "a name has at most {} bytes, and the other fields are booleans or counts",
-            name, value.dump(), stream::kMinRetentionMs, stream::kMaxRetentionMs,
-            stream::kMaxNameBytes));
-  }
-  return body;
+core::Result<void> check_retention_limits(const stream::Retention& limits) {
+  if (stream::is_valid(limits)) return {};
+  return core::fail(
+      core::Errc::invalid,
+      fmt::format(
+          "invalid limits {}: max_age_ms is -1 or from {} to {}, and max_bytes is -1 or positive",
+          core::json_of(limits).dump(), stream::kMinRetentionMs, stream::kMaxRetentionMs));
 }
 
-AdminJson with_limits(AdminJson json, const stream::Retention& retention) {
-  if (retention.max_age_ms) json["max_age_ms"] = *retention.max_age_ms;
-  if (retention.max_bytes) json["max_bytes"] = *retention.max_bytes;
-  return json;
+admin::RetentionDefaults get_retention(AdminParts& parts) {
+  const stream::ViewPtr view = parts.node->engine()->view();
+  const stream::RetentionDefaults& stored = view->retention_defaults;
+  admin::RetentionDefaults defaults{
+      .available = view->nodes.cluster.supports(stream::feature::kStreamRetention),
+      .revision = stored.revision,
+      .topics = stored.topics};
+  for (const auto& [prefix, limits] : stored.prefixes)
+    defaults.prefixes.push_back({prefix, limits});
+  return defaults;
 }
 
-AdminJson retention_defaults_json(const stream::View& view) {
-  const stream::RetentionDefaults& defaults = view.retention_defaults;
-  AdminJson prefixes = AdminJson::array();
-  for (const auto& [prefix, retention] : defaults.prefixes) {
-    prefixes.push_back(with_limits({{"prefix", prefix}}, retention));
-  }
-  return {{"available", view.nodes.cluster.supports(stream::feature::kStreamRetention)},
-          {"revision", defaults.revision},
-          {"topics", with_limits(AdminJson::object(), defaults.topics)},
-          {"prefixes", std::move(prefixes)}};
-}
-
-AdminJson retention_change_json(const RetentionChange& change) {
-  AdminJson streams = AdminJson::array();
-  for (const RetentionChange::Stream& one : change.streams) {
-    AdminJson row = with_limits({{"stream", one.name}}, one.limits);
-    row["deleted_records"] = one.effect.records;
-    row["deleted_bytes"] = one.effect.bytes;
-    row["remaining_records"] = one.remaining_records;
-    row["is_partition"] = one.is_partition;
-    row["previous"] = with_limits(AdminJson::object(), one.previous);
-    streams.push_back(std::move(row));
-  }
-  return {{"revision", change.revision},
-          {"changed_streams", change.changed_streams},
-          {"shortened_streams", change.shortened_streams},
-          {"deleted_records", change.total.records},
-          {"deleted_bytes", change.total.bytes},
-          {"streams", std::move(streams)},
-          {"next", change.next ? AdminJson(raw(*change.next)) : AdminJson()}};
-}
-
-JsonTask get_retention(AdminParts& parts, JsonRequest& /*request*/) {
-  co_return retention_defaults_json(*parts.node->engine()->view());
-}
-
-JsonTask post_retention_default(AdminParts& parts, JsonRequest& request) {
-  const Engine& engine = *parts.node->engine();
-  static const std::vector<std::string_view> kFields{"prefix", "topics", "max_age_ms", "max_bytes"};
-  CO_TRY(const RetentionBody body, parse_retention_body(request.body, kFields));
-  if (body.prefix.has_value() == body.is_for_topics) {
+ports::Task<core::Result<admin::RetentionDefaults>> post_retention_default(
+    AdminParts& parts, admin::DefaultRetentionRequest body) {
+  if (body.prefix.has_value() == body.topics) {
     co_return body_must_be(R"(an object with either "prefix":PREFIX or "topics":true)");
   }
-  CO_TRY_VOID(co_await set_retention_default(engine, body.prefix, body.retention));
-  co_return retention_defaults_json(*engine.view());
+  if (body.prefix) {
+    CO_TRY(body.prefix, retention_name("prefix", *body.prefix));
+  }
+  CO_TRY_VOID(check_retention_limits(body.limits));
+  CO_TRY_VOID(co_await set_retention_default(*parts.node->engine(), body.prefix, body.limits));
+  co_return get_retention(parts);
 }
 
-JsonTask post_stream_retention(AdminParts& parts, JsonRequest& request) {
-  static const std::vector<std::string_view> kFields{"stream", "max_age_ms", "max_bytes",
-                                                     "dry_run"};
-  CO_TRY(const RetentionBody body, parse_retention_body(request.body, kFields));
-  if (!body.stream) co_return body_must_be(R"(an object with "stream":NAME)");
-  CO_TRY(const RetentionChange change,
-         co_await set_stream_retention(*parts.node->engine(), *body.stream, body.retention,
-                                       body.is_dry_run));
-  co_return retention_change_json(change);
+ports::Task<core::Result<admin::RetentionChange>> post_stream_retention(
+    AdminParts& parts, admin::StreamRetentionRequest body) {
+  CO_TRY(const std::string name, retention_name("stream", body.stream));
+  CO_TRY_VOID(check_retention_limits(body.limits));
+  co_return co_await set_stream_retention(*parts.node->engine(), name, body.limits, body.dry_run);
 }
 
-JsonTask post_apply_retention(AdminParts& parts, JsonRequest& request) {
-  static const std::vector<std::string_view> kFields{"prefix", "topics", "from", "revision"};
-  CO_TRY(const RetentionBody body, parse_retention_body(request.body, kFields));
-  const DefaultsApplication wanted{body.prefix.value_or(""), core::StreamId{body.from},
-                                   body.revision, body.is_for_topics};
-  CO_TRY(const RetentionChange change,
-         co_await apply_retention_defaults(*parts.node->engine(), wanted));
-  co_return retention_change_json(change);
+ports::Task<core::Result<admin::RetentionChange>> post_apply_retention(
+    AdminParts& parts, admin::ApplyRetentionRequest body) {
+  constexpr std::uint64_t kMaxCount = std::numeric_limits<std::int64_t>::max();
+  if (std::max(body.from.value_or(0), body.revision.value_or(0)) > kMaxCount) {
+    co_return core::fail(core::Errc::invalid,
+                         fmt::format("'from' and 'revision' must be at most {}", kMaxCount));
+  }
+  CO_TRY(body.prefix, retention_name("prefix", body.prefix.value_or("")));
+  co_return co_await apply_retention_defaults(*parts.node->engine(), body);
 }
 
 }  // namespace
@@ -150,24 +79,20 @@ JsonTask post_apply_retention(AdminParts& parts, JsonRequest& request) {
 AdminSection retention_section() {
   // clang-format off
   return {"Retention", {
-    {http::kRead, "/admin/retention", http::kViewer, http::kNoBody, get_retention,
-     "Returns the default retention of new streams and topics. A limit of -1 is unlimited.",
-     {.response = "RetentionDefaults"}},
+    {http::kRead, "/admin/retention", http::kViewer, http::kNoBody, typed<get_retention>(),
+     "Returns the default retention of new streams and topics. A limit of -1 is unlimited."},
     {http::kPost, "/admin/retention/default", http::kAdmin, kMaxRetentionBody,
-     post_retention_default,
+     typed<post_retention_default>(),
      "Replaces the default of a prefix or of topics, or removes it if the body has no limit. "
-     "Existing streams do not change.",
-     {.request = "{prefix?:str, topics?:bool, max_age_ms?:int, max_bytes?:int}",
-      .response = "RetentionDefaults"}},
-    {http::kPost, "/admin/retention/stream", http::kAdmin, kMaxRetentionBody, post_stream_retention,
-     "Replaces a stream's own retention, and estimates what that deletes.",
-     {.request = "{stream:str, max_age_ms?:int, max_bytes?:int, dry_run?:bool}",
-      .response = "RetentionChange"}},
-    {http::kPost, "/admin/retention/apply", http::kAdmin, kMaxRetentionBody, post_apply_retention,
+     "Existing streams do not change."},
+    {http::kPost, "/admin/retention/stream", http::kAdmin, kMaxRetentionBody,
+     typed<post_stream_retention>(),
+     "Replaces a stream's own retention, and estimates what that deletes."},
+    {http::kPost, "/admin/retention/apply", http::kAdmin, kMaxRetentionBody,
+     typed<post_apply_retention>(),
      "Estimates what the defaults would delete of up to 20,000 existing streams. With the "
      "`revision` of that response, it applies them. Repeat the request with `from` set to the "
-     "response's `next`, until `next` is null.",
-     {.request = "{prefix?:str, topics?:bool, from?:uint, revision?:uint}", .response = "RetentionChange"}},
+     "response's `next`, until `next` is null."},
   }};
   // clang-format on
 }

@@ -94,14 +94,15 @@ ports::Task<kafka::ListedGroups> GroupAdmin::list(kafka::ListGroupsRequest reque
   co_return all;
 }
 
-ports::Task<core::Result<std::vector<GroupStanding>>> GroupAdmin::standings(std::size_t most) {
+ports::Task<core::Result<std::vector<admin::ConsumerGroup>>> GroupAdmin::standings(
+    std::size_t most) {
   CO_TRY(const std::vector<GroupShardPtr> own, co_await shards_.own_shards());
   const stream::ViewPtr view = engine_.view();
-  std::map<std::string, GroupStanding> found;
+  std::map<std::string, admin::ConsumerGroup> found;
   std::size_t positions = 0;
   for (const GroupShardPtr& held : own) {
     for (const auto& [name, entry] : held->entries) {
-      GroupStanding& group = found[name];
+      admin::ConsumerGroup& group = found[name];
       group.name = name;
       group.state = entry->state_name();
       group.members = entry->member_count();
@@ -114,10 +115,11 @@ ports::Task<core::Result<std::vector<GroupStanding>>> GroupAdmin::standings(std:
         at.partition = place.second;
         at.committed = static_cast<core::Offset>(std::max<std::int64_t>(offset.offset, 0));
         at.end = known_end(engine_, one);
+        at.lag = at.end - std::min(at.end, at.committed);
       }
     }
   }
-  std::vector<GroupStanding> all;
+  std::vector<admin::ConsumerGroup> all;
   for (auto& [name, group] : found) all.push_back(std::move(group));
   co_return all;
 }

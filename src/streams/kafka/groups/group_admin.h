@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "streams/kafka/groups/group_shards.h"
+#include "streams/protocol/admin/listings.h"
 #include "streams/protocol/kafka/groups/group_admin.h"
 #include "streams/protocol/kafka/groups/group_offsets.h"
 
@@ -15,20 +16,6 @@ struct GroupLag {
   std::string topic;
   std::int32_t partition = 0;
   std::uint64_t records = 0;
-};
-
-/// The status of a group in the admin API.
-struct GroupStanding {
-  std::string name;
-  std::string state;  // As Kafka calls it: Stable, Empty ...
-  std::size_t members = 0;
-  struct Position {
-    std::string topic;
-    std::int32_t partition = 0;
-    core::Offset committed = 0;
-    core::Offset end = 0;
-  };
-  std::vector<Position> positions{};
 };
 
 /// Lists, describes and deletes the groups that this node coordinates.
@@ -46,7 +33,7 @@ class GroupAdmin {
   std::vector<GroupLag> lags(std::size_t most) const;
   /// Returns all groups by name, with at most `most` offsets in total. Fails with `unavailable` if
   /// a shard cannot be loaded.
-  ports::Task<core::Result<std::vector<GroupStanding>>> standings(std::size_t most);
+  ports::Task<core::Result<std::vector<admin::ConsumerGroup>>> standings(std::size_t most);
 
  private:
   Engine& engine_;

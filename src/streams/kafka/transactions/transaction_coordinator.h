@@ -16,7 +16,7 @@ namespace drivers {
 
 /// Transactions of Kafka's producers. All there is to know of them is in the command log, so every
 /// node answers for each of them, and none has to go on where another one ended
-/// (docs/internals/decisions/0030). The markers are written by the owners of the streams:
+/// (docs/internals/kafka.md). The markers are written by the owners of the streams:
 /// TransactionKeeper.
 ///
 /// Lives on the logic thread; outlives its callers.

@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/duration.h"
 #include "streams/model/features.h"
+#include "streams/model/health/problem_kinds.h"
 
 namespace stream {
 namespace {
@@ -129,19 +130,23 @@ std::string timeouts_warning(const View& view) {
       fmt::join(differences, "; "));
 }
 
-std::vector<std::string> node_warnings(const View& view) {
-  std::vector<std::string> warnings{timeouts_warning(view)};
+cluster::Problems balance_problems(const View& view) {
+  cluster::Problems found{make_problem(problem::kTimeoutsDiffer, "", timeouts_warning(view))};
   for (const auto& [id, node] : view.balance.nodes) {
-    if (node.mode == NodeMode::draining) warnings.push_back(drain_warning(view, id));
+    const std::string subject = std::to_string(core::raw(id));
+    if (node.mode == NodeMode::draining) {
+      found.push_back(make_problem(problem::kDrainPaused, subject, drain_warning(view, id)));
+    }
     if (is_running(view, id) && !node.traffic.corrupt.empty()) {
-      warnings.push_back(fmt::format(
-          "node {} has corrupt streams, which cannot move; `clouduler admin cluster` on that node "
-          "lists them",
-          core::raw(id)));
+      found.push_back(make_problem(problem::kStreamsCorrupt, subject,
+                                   fmt::format("node {} has corrupt streams, which cannot move; "
+                                               "`clouduler admin cluster` on that node "
+                                               "lists them",
+                                               subject)));
     }
   }
-  std::erase(warnings, std::string());
-  return warnings;
+  std::erase_if(found, [](const cluster::Problem& one) { return one.text.empty(); });
+  return found;
 }
 
 const char* name_of(NodeMode mode) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "base/cluster/problem.h"
 #include "streams/model/state/view.h"
 
 namespace stream {
@@ -41,7 +42,7 @@ std::string transfer_obstacle(const View& view, core::NodeId node);
 std::string timeouts_warning(const View& view);
 
 /// Different timeouts, and lasting reasons why streams cannot move.
-std::vector<std::string> node_warnings(const View& view);
+cluster::Problems balance_problems(const View& view);
 
 const char* name_of(NodeMode mode);
 

@@ -14,7 +14,7 @@
 namespace stream {
 
 // Which records streams lose by age and size. A record's age counts from its append, not from its
-// timestamp: see StreamRow::ages and docs/internals/decisions/0028.
+// timestamp: see StreamRow::ages and docs/internals/kafka.md.
 
 /// Where the partition is to begin by the rules of its topic; never before where it does.
 core::Offset kept_from(const View& view, const StreamRow& row, const TopicRules& rules,

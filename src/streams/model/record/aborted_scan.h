@@ -15,7 +15,7 @@ namespace stream {
 
 // A transaction's records count or not by the next marker of its producer, which may lie far behind
 // them. No index says so: the records themselves do, wherever they are
-// (docs/internals/decisions/0030).
+// (docs/internals/kafka.md).
 
 /// Records of a producer, from `first` on up to its next marker, that were aborted.
 struct AbortedRecords {

@@ -293,7 +293,7 @@ struct ConfigureTopic {
 };
 
 /// What these streams have in data objects was appended by `at_ms`: the owner says so now and then
-/// of partitions whose records are kept for some time only (docs/internals/decisions/0028). Streams
+/// of partitions whose records are kept for some time only (docs/internals/kafka.md). Streams
 /// that are gone, have another owner, or nothing new are passed over. Since kTopicConfigs.
 struct DateStreams {
   core::Life life;

@@ -5,7 +5,7 @@
 
 namespace stream {
 
-// Of rows with a sliding TTL, docs/internals/decisions/0013. Apply goes by these, so they are a
+// Of rows with a sliding TTL, docs/internals/wall-clock.md. Apply goes by these, so they are a
 // part of the log's meaning.
 
 core::WallMs ttl_ms(const StreamRow& row);

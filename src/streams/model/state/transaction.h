@@ -11,7 +11,7 @@
 
 namespace stream {
 
-// Kafka's transactions (docs/internals/decisions/0030): who has one, and how it ended, is state of
+// Kafka's transactions (docs/internals/kafka.md): who has one, and how it ended, is state of
 // the command log. The owner of a stream sees there which of its streams lack a marker.
 
 /// Of a producer's newest transaction.

@@ -7,6 +7,7 @@
 
 #include "base/drivers/slice.h"
 #include "streams/model/features.h"
+#include "streams/model/plan/retention_plan.h"
 #include "streams/model/rejection_text.h"
 #include "streams/model/retention/retention_rules.h"
 #include "streams/model/topic.h"
@@ -43,22 +44,28 @@ ports::Task<core::Result<void>> commit_retention(const LocalNode& local,
 }
 
 /// Counts the stream if `retention` changes the limits that apply to it.
-void add_to_change(RetentionChange& change, const stream::View& view, const stream::StreamRow& row,
-                   const stream::StreamRetention& retention, const core::PlausibleTime& now) {
+void add_to_change(admin::RetentionChange& change, const stream::View& view,
+                   const stream::StreamRow& row, const stream::StreamRetention& retention,
+                   const core::PlausibleTime& now) {
   const stream::Retention limits = stream::effective_retention(view, row, retention);
   const stream::Retention previous = stream::effective_retention(view, row);
   if (limits == previous) return;
   const stream::RetentionEffect effect = stream::estimate_retention(view, row, retention, now);
   change.changed_streams += 1;
   change.shortened_streams += effect.records > 0 ? 1 : 0;
-  change.total.records += effect.records;
-  change.total.bytes += effect.bytes;
+  change.deleted_records += effect.records;
+  change.deleted_bytes += effect.bytes;
   const auto at = std::ranges::partition_point(
-      change.streams, [&effect](const auto& one) { return one.effect.bytes >= effect.bytes; });
-  change.streams.insert(at,
-                        {row.name, limits, effect, previous, stream::counts_as_partition(view, row),
-                         row.end - std::min(row.end, row.start + effect.records)});
-  if (change.streams.size() > kMaxListedRetentions) change.streams.pop_back();
+      change.streams, [&effect](const auto& one) { return one.deleted_bytes >= effect.bytes; });
+  change.streams.insert(
+      at, {.stream = row.name,
+           .limits = limits,
+           .deleted_records = effect.records,
+           .deleted_bytes = effect.bytes,
+           .remaining_records = row.end - std::min(row.end, row.start + effect.records),
+           .is_partition = stream::counts_as_partition(view, row),
+           .previous = previous});
+  if (change.streams.size() > admin::kMaxListedRetentions) change.streams.pop_back();
 }
 
 }  // namespace
@@ -84,10 +91,10 @@ ports::Task<core::Result<void>> set_retention_default(const LocalNode& local,
   co_return co_await commit_retention(local, std::move(commands));
 }
 
-ports::Task<core::Result<RetentionChange>> set_stream_retention(const LocalNode& local,
-                                                                std::string name,
-                                                                stream::Retention retention,
-                                                                bool is_preview) {
+ports::Task<core::Result<admin::RetentionChange>> set_stream_retention(const LocalNode& local,
+                                                                       std::string name,
+                                                                       stream::Retention retention,
+                                                                       bool is_preview) {
   CO_TRY(const stream::ViewPtr view, co_await view_for_retention(local));
   const stream::StreamRow* row = view->find(name);
   if (row == nullptr || row->deleted || stream::is_internal_stream(name)) {
@@ -96,7 +103,7 @@ ports::Task<core::Result<RetentionChange>> set_stream_retention(const LocalNode&
                                      "or retention.bytes in its configuration",
                                      name));
   }
-  RetentionChange change{.revision = view->retention_defaults.revision};
+  admin::RetentionChange change{.revision = view->retention_defaults.revision};
   add_to_change(change, *view, *row, {retention, stream::retention_of(*row).inherited},
                 local.now());
   if (is_preview) co_return change;
@@ -106,25 +113,26 @@ ports::Task<core::Result<RetentionChange>> set_stream_retention(const LocalNode&
   co_return change;
 }
 
-ports::Task<core::Result<RetentionChange>> apply_retention_defaults(const LocalNode& local,
-                                                                    DefaultsApplication wanted) {
+ports::Task<core::Result<admin::RetentionChange>> apply_retention_defaults(
+    const LocalNode& local, admin::ApplyRetentionRequest wanted) {
   CO_TRY(const stream::ViewPtr view, co_await view_for_retention(local));
-  RetentionChange change{.revision = view->retention_defaults.revision};
+  admin::RetentionChange change{.revision = view->retention_defaults.revision};
   if (wanted.revision && *wanted.revision != change.revision) co_return outdated_preview();
   const core::PlausibleTime now = local.now();
   std::vector<stream::Command> commands;
   Slice slice(local.executor());
   std::size_t rows = 0;
   std::size_t chosen = 0;
-  for (auto at = view->streams.from(wanted.from); at != std::default_sentinel; ++at) {
+  const core::StreamId from{wanted.from.value_or(0)};
+  for (auto at = view->streams.from(from); at != std::default_sentinel; ++at) {
     const auto [id, row] = *at;
     if (rows++ == kRetentionRowsPerPage) {
-      change.next = id;
+      change.next = raw(id);
       break;
     }
     if (slice.is_full(kStepsPerRetention)) co_await slice.pause();
-    if (row.deleted || !row.name.starts_with(wanted.prefix)) continue;
-    if (wanted.is_for_topics && !stream::counts_as_partition(*view, row)) continue;
+    if (row.deleted || (wanted.prefix && !row.name.starts_with(*wanted.prefix))) continue;
+    if (wanted.topics && !stream::counts_as_partition(*view, row)) continue;
     const stream::StreamRetention had = stream::retention_of(row);
     const stream::Retention inherited = stream::default_for_existing(*view, row);
     if (inherited == had.inherited) continue;

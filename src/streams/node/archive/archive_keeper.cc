@@ -23,6 +23,7 @@ Task<void> ArchiveKeeper::run() {
     if (!ports_.archive.is_enabled()) continue;
     core::Result<void> done;
     const bool is_holder = ports_.is_holder();
+    cluster::Attempts& upkeep = ports_.archive.upkeep;
     if (is_holder) done = co_await archive_pending();
     if (is_holder && done) done = co_await renew_snapshot();
     co_await report();
@@ -33,11 +34,12 @@ Task<void> ArchiveKeeper::run() {
       done = co_await lengths_.update(ports_.proposer.view()->nodes, ports_.timers.now());
     if (!is_holder) lengths_.forget();
     co_await watch_generation();
-    if (!done && !is_failing_) {
+    if (!done && !upkeep.error) {
       ports_.archive.log_line("updating the log archive failed and will be retried: " +
                               done.error().context);
     }
-    is_failing_ = !done;
+    upkeep.begin(ports_.timers.now());
+    upkeep.end(done);
   }
 }
 

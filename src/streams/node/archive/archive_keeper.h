@@ -70,7 +70,6 @@ class ArchiveKeeper {
   core::Time next_reserve_check_{0};
   std::optional<core::Time> generation_checked_at_;
   std::uint64_t checks_ = 0;  // LogArchive::generation_checks() at the last look.
-  bool is_failing_ = false;
 };
 
 }  // namespace drivers

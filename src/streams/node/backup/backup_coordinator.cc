@@ -146,10 +146,10 @@ ports::Task<std::shared_ptr<const BackupCoordinator::Image>> BackupCoordinator::
   while (!cut->drop_unused_objects(Slice::kSteps)) co_await slice.pause();
   const auto view = std::make_shared<const stream::View>(cut->view());
   auto image = std::make_shared<Image>();
-  BackupContents& contents = image->contents;
+  admin::BackupContents& contents = image->contents;
   for (const auto& [id, row] : view->streams) {
     if (!row.deleted && !durable::is_reserved(row.name)) contents.streams += 1;
-    if (cut->is_truncated(id, row)) contents.truncated.push_back(id);
+    if (cut->is_truncated(id, row)) contents.truncated_streams.push_back(raw(id));
     if (slice.is_full()) co_await slice.pause();
   }
   for (const auto& [id, row] : view->objects) {

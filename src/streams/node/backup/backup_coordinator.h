@@ -11,6 +11,7 @@
 #include "streams/engine/local_node.h"
 #include "streams/engine/repair/object_repairer.h"
 #include "streams/model/backup/backup_cut.h"
+#include "streams/protocol/admin/backups.h"
 
 namespace drivers {
 
@@ -21,38 +22,6 @@ inline constexpr core::Time kBackupCutTimeout = std::chrono::minutes(10);
 /// These two bound the memory for object bytes that are being read.
 inline constexpr std::uint64_t kMaxBackupReadBytes = std::uint64_t{8} << 20;
 inline constexpr std::size_t kMaxBackupReads = 8;
-
-/// The size of a finished cut.
-struct BackupContents {
-  std::uint64_t snapshot_parts = 0;
-  std::uint64_t snapshot_bytes = 0;
-  std::uint64_t streams = 0;  // Without deleted and internal streams.
-  std::uint64_t objects = 0;
-  std::uint64_t object_bytes = 0;
-  std::vector<core::StreamId> truncated{};  // See BackupCut::is_truncated.
-};
-
-/// The client that begins a backup. The defaults are those of earlier releases.
-struct BackupRequester {
-  std::uint64_t run = 0;  // Equal in all attempts of one command. 0: unknown.
-  bool allows_truncated_streams = false;
-  bool skips_unrecovered_wals = false;
-};
-
-struct BackupStatus {
-  core::Index backup{};
-  core::NodeId node{};
-  core::WallMs began_ms = 0;
-  std::vector<core::NodeId> pending{};
-  std::uint64_t uploads = 0;                 // Grows while the cut makes progress.
-  std::optional<BackupContents> contents{};  // None: the cut is not ready yet.
-};
-
-/// The client's description of a backup that it has stored.
-struct StoredBackup {
-  std::string id;
-  std::uint64_t bytes = 0;
-};
 
 /// Runs the backups that clients pull through this node (docs/internals/backup.md). Each call that
 /// names a backup renews it. Lives on the logic thread.
@@ -73,16 +42,16 @@ class BackupCoordinator {
   void stop();
 
   /// Starts a backup, after ending any backup of this node to the same location.
-  ports::Task<core::Result<BackupStatus>> begin(std::string location,
-                                                BackupRequester requester = {});
-  core::Result<BackupStatus> renew(core::Index backup);
+  ports::Task<core::Result<admin::BackupStatus>> begin(admin::BeginBackupRequest request);
+  core::Result<admin::BackupStatus> renew(core::Index backup);
   core::Result<core::Bytes> snapshot_part(core::Index backup, std::uint64_t part);
   /// Reads directly from the object store, without the block cache. corrupt: the object is missing
   /// or too short.
   ports::Task<core::Result<core::Bytes>> read_object(core::Index backup, core::ObjectId object,
                                                      std::uint64_t position, std::uint64_t length);
   /// Records the backup as completed, or abandons it if `stored` is empty. May be repeated.
-  ports::Task<core::Result<void>> end(core::Index backup, std::optional<StoredBackup> stored);
+  ports::Task<core::Result<void>> end(core::Index backup,
+                                      std::optional<admin::StoredBackup> stored);
 
   /// Returns the repairer for one request. `run` expires the uploads that the request leaves.
   ObjectRepairer& repairer();
@@ -93,7 +62,7 @@ class BackupCoordinator {
  private:
   /// A finished cut, as the client reads it.
   struct Image {
-    BackupContents contents;
+    admin::BackupContents contents;
     std::vector<core::Bytes> parts;
     core::Table<core::ObjectId, stream::ObjectRow> objects;
   };
@@ -101,7 +70,7 @@ class BackupCoordinator {
   struct Session {
     std::optional<std::string> location;  // None: `begin` has not learned of this backup yet.
     core::WallMs began_ms = 0;
-    BackupRequester requester;
+    admin::BeginBackupRequest request{};
     core::Time began{0};
     core::Time renewed{0};
     std::shared_ptr<stream::BackupCut> cut;  // Until there is an image or a failure.
@@ -117,7 +86,7 @@ class BackupCoordinator {
   std::vector<stream::Command> plan_endings() const;
   ports::Task<core::Result<void>> end_failed();
   ports::Task<core::Result<void>> check_format();
-  ports::Task<core::Result<core::Index>> propose_begin(BackupRequester requester);
+  ports::Task<core::Result<core::Index>> propose_begin(bool skips_unrecovered_wals);
   core::Result<Session*> use(core::Index backup);
   core::Result<std::shared_ptr<const Image>> image_of(core::Index backup);
 

@@ -70,29 +70,30 @@ ports::Task<core::Result<void>> BackupCoordinator::check_format() {
   co_return view()->nodes.cluster.require(stream::feature::kBackups);
 }
 
-ports::Task<core::Result<BackupStatus>> BackupCoordinator::begin(std::string location,
-                                                                 BackupRequester requester) {
-  CO_TRY_VOID(check_backup_text("location", location, stream::kMaxBackupTextBytes));
+ports::Task<core::Result<admin::BackupStatus>> BackupCoordinator::begin(
+    admin::BeginBackupRequest request) {
+  CO_TRY_VOID(check_backup_text("location", request.location, stream::kMaxBackupTextBytes));
   if (is_stopping_) co_return core::fail(core::Errc::unavailable, "this node is shutting down");
   CO_TRY_VOID(co_await check_format());
   for (auto& [index, session] : sessions_) {
-    if (session.location != location) continue;
+    if (session.location != request.location) continue;
     // A delayed request must not stop the command that sent it.
-    const bool is_own = requester.run != 0 && requester.run == session.requester.run;
+    const bool is_own = request.run != 0 && request.run == session.request.run;
     fail(session,
          std::string(is_own ? "its client began another attempt" : stream::kBackupSuperseded));
   }
   CO_TRY_VOID(co_await end_failed());
-  CO_TRY(const core::Index backup, co_await propose_begin(requester));
+  CO_TRY(const core::Index backup, co_await propose_begin(request.skip_unrecovered_wals));
   if (const auto found = sessions_.find(backup); found != sessions_.end()) {
-    found->second.location = std::move(location);
-    found->second.requester = requester;
+    found->second.location = request.location;
+    found->second.request = std::move(request);
   }
   co_return renew(backup);
 }
 
-ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupRequester requester) {
-  const auto skipped = stream::plan_skipped_wals(*view(), requester.skips_unrecovered_wals);
+ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(
+    bool skips_unrecovered_wals) {
+  const auto skipped = stream::plan_skipped_wals(*view(), skips_unrecovered_wals);
   const stream::Command command = stream::BeginBackup{local_.life(), now_ms(), skipped};
   begins_ += 1;
   const auto outcome = co_await local_.proposer().propose(command);
@@ -113,8 +114,8 @@ ports::Task<core::Result<core::Index>> BackupCoordinator::propose_begin(BackupRe
 core::Result<BackupCoordinator::Session*> BackupCoordinator::use(core::Index backup) {
   const auto found = sessions_.find(backup);
   if (found != sessions_.end() && found->second.image &&
-      !found->second.requester.allows_truncated_streams &&
-      !found->second.image->contents.truncated.empty()) {
+      !found->second.request.allow_truncated_streams &&
+      !found->second.image->contents.truncated_streams.empty()) {
     fail(found->second,
          "a stream has unreadable WAL records, and this client cannot make a partial backup; use "
          "the `clouduler` of the nodes' release");
@@ -133,12 +134,18 @@ core::Result<BackupCoordinator::Session*> BackupCoordinator::use(core::Index bac
   return &found->second;
 }
 
-core::Result<BackupStatus> BackupCoordinator::renew(core::Index backup) {
+core::Result<admin::BackupStatus> BackupCoordinator::renew(core::Index backup) {
   TRY(const Session* session, use(backup));
-  BackupStatus status{.backup = backup, .node = local_.life().node, .began_ms = session->began_ms};
+  admin::BackupStatus status{.backup = raw(backup),
+                             .state = session->image ? "ready" : "cutting",
+                             .node = raw(local_.life().node),
+                             .began_at_ms = session->began_ms,
+                             .renew_within_ms = kBackupRenewal.count()};
   if (session->cut) {
     status.uploads = session->cut->uploads();
-    for (const core::Life life : session->cut->pending()) status.pending.push_back(life.node);
+    for (const core::Life life : session->cut->pending()) {
+      status.pending_nodes.push_back(raw(life.node));
+    }
   }
   if (session->image) status.contents = session->image->contents;
   return status;
@@ -193,7 +200,7 @@ ports::Task<core::Result<core::Bytes>> BackupCoordinator::read_object(core::Inde
 }
 
 ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
-                                                       std::optional<StoredBackup> stored) {
+                                                       std::optional<admin::StoredBackup> stored) {
   if (!stored) {
     const stream::RunningBackup* running = stream::find_running_backup(*view(), backup);
     if (running != nullptr && running->coordinator != local_.life()) CO_TRY_VOID(use(backup));
@@ -205,7 +212,7 @@ ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
                          lists_completed_backup(*view(), stored->id);
   if (!is_repeat) {
     CO_TRY(const auto image, image_of(backup));
-    if (!image->contents.truncated.empty()) {
+    if (!image->contents.truncated_streams.empty()) {
       co_return core::fail(core::Errc::invalid, "a partial backup cannot be recorded as completed");
     }
     const Session& session = sessions_.at(backup);

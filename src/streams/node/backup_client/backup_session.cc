@@ -1,6 +1,7 @@
 #include "streams/node/backup_client/backup_session.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>
@@ -23,9 +24,19 @@ constexpr core::Time kBackupRenewInterval = std::chrono::seconds(2);
 constexpr core::Time kBackupRequestPause = std::chrono::milliseconds(250);
 constexpr int kBackupRequestTries = 8;
 
+core::Result<admin::BackupStatus> read_backup_status(const AdminClient& client,
+                                                     const std::string& response) {
+  auto status = core::read_response<admin::BackupStatus>(core::json_or_null<ApiJson>(response));
+  if (!status)
+    return client.unsupported("the response is not a backup's status: " + status.error().context);
+  if (status->state == "ready" && !status->contents)
+    return client.unsupported("the backup is ready, but its status has no contents");
+  return status;
+}
+
 }  // namespace
 
-Task<core::Result<std::string>> BackupSession::post(std::string action, Json body) {
+Task<core::Result<std::string>> BackupSession::post(std::string action, ApiJson body) {
   const std::string route = fmt::format("{}/{}", backup_, action);
   const std::string text = body.dump();
   for (int tries = 1;; ++tries) {
@@ -40,25 +51,24 @@ Task<core::Result<std::string>> BackupSession::post(std::string action, Json bod
   }
 }
 
-Task<core::Result<BackupSession::Json>> BackupSession::wait_for_cut(core::Time deadline) {
+Task<core::Result<admin::BackupStatus>> BackupSession::wait_for_cut(core::Time deadline) {
   ports::Timers& timers = setup_.timers;
   const core::Time began = timers.now();
   core::Time next_report = began + kCutReportInterval;
   std::uint64_t uploads = 0;
   const std::string renew = "renew";
-  const Json empty = Json::object();
+  const ApiJson empty = ApiJson::object();
   for (;;) {
     CO_TRY(const std::string response, co_await post(renew, empty));
-    Json status = core::json_or_null<Json>(response);
-    if (!status.is_object()) co_return core::fail(Errc::conflict, "the response is not JSON");
-    if (status["state"] == "ready") co_return status;
+    CO_TRY(admin::BackupStatus status, read_backup_status(routes_.client(), response));
+    if (status.state == "ready") co_return status;
     const core::Time now = timers.now();
-    if (json_field::number(status, "uploads") > uploads) {
-      uploads = json_field::number(status, "uploads");
+    if (status.uploads > uploads) {
+      uploads = status.uploads;
       deadline = std::max(deadline, now + setup_.timeout);
       setup_.on_progress();
     }
-    const std::string nodes = status["pending_nodes"].dump();
+    const std::string nodes = fmt::format("[{}]", fmt::join(status.pending_nodes, ","));
     if (now >= deadline) {
       co_return core::fail(Errc::fenced,
                            fmt::format("nodes {} did not upload their records within --timeout; "
@@ -77,28 +87,26 @@ Task<core::Result<BackupSession::Json>> BackupSession::wait_for_cut(core::Time d
 
 Task<core::Result<BackupInput>> BackupSession::begin(std::string location, std::uint64_t run,
                                                      bool skips_wals, core::Time deadline) {
-  const Json request = {{"location", location},
-                        {"run", run},
-                        {"allow_truncated_streams", true},
-                        {"skip_unrecovered_wals", skips_wals}};
+  const admin::BeginBackupRequest request{.location = location,
+                                          .run = run,
+                                          .allow_truncated_streams = true,
+                                          .skip_unrecovered_wals = skips_wals};
   const std::string route = "begin";
-  const std::string text = request.dump(-1, ' ', false, Json::error_handler_t::replace);
+  const std::string text =
+      core::json_of(request).dump(-1, ' ', false, ApiJson::error_handler_t::replace);
   CO_TRY(const std::string response, co_await routes_.post(route, text));
-  backup_ = json_field::number(core::json_or_null<Json>(response), "backup");
-  if (backup_ == 0) co_return routes_.client().unsupported("the response is not a backup's status");
-  CO_TRY(Json status, co_await wait_for_cut(deadline));
+  CO_TRY(const admin::BackupStatus begun, read_backup_status(routes_.client(), response));
+  backup_ = begun.backup;
+  CO_TRY(const admin::BackupStatus status, co_await wait_for_cut(deadline));
   const auto executor = co_await ports::asio::this_coro::executor;
   ports::spawn(executor, keep_renewing(shared_from_this()));
   BackupInput input;
-  for (const Json& id : status["truncated_streams"]) {
-    if (!id.is_number_unsigned())
-      co_return core::fail(Errc::conflict, "the backup's status is malformed");
-    input.truncated.push_back(id.get<core::StreamId>());
-  }
-  input.began_ms = static_cast<core::WallMs>(json_field::number(status, "began_at_ms"));
+  for (const std::uint64_t id : status.contents->truncated_streams)
+    input.truncated.push_back(core::StreamId{id});
+  input.began_ms = status.began_at_ms;
   const std::string action = "snapshot";
-  for (std::uint64_t part = 0; part < json_field::number(status, "snapshot_parts"); ++part) {
-    const Json which = {{"part", part}};
+  for (std::uint64_t part = 0; part < status.contents->snapshot_parts; ++part) {
+    const ApiJson which = core::json_of(admin::SnapshotPartRequest{.part = part});
     CO_TRY(std::string bytes, co_await post(action, which));
     input.snapshot.push_back(std::move(bytes));
     setup_.on_progress();
@@ -114,7 +122,8 @@ Task<core::Result<std::string>> BackupSession::read_object(core::ObjectId object
                                                            std::uint64_t position,
                                                            std::uint64_t length) {
   const std::string action = "object";
-  const Json range = {{"object", raw(object)}, {"position", position}, {"length", length}};
+  const ApiJson range = core::json_of(
+      admin::ObjectRangeRequest{.object = raw(object), .position = position, .length = length});
   auto bytes = co_await post(action, range);
   if (!bytes || bytes->size() == length) co_return bytes;
   co_return core::fail(Errc::unavailable,
@@ -125,7 +134,7 @@ Task<core::Result<std::string>> BackupSession::read_object(core::ObjectId object
 /// A failure needs no handling here: the next read reports it, and without one it does no harm.
 Task<void> BackupSession::keep_renewing(std::shared_ptr<BackupSession> self) {
   const std::string action = "renew";
-  const Json empty = Json::object();
+  const ApiJson empty = ApiJson::object();
   for (;;) {
     co_await self->setup_.timers.sleep_until(self->setup_.timers.now() + kBackupRenewInterval);
     if (self->has_ended_) co_return;
@@ -136,8 +145,9 @@ Task<void> BackupSession::keep_renewing(std::shared_ptr<BackupSession> self) {
 Task<core::Result<void>> BackupSession::end(std::optional<stream::BackupSummary> completed) {
   has_ended_ = true;
   if (backup_ == 0) co_return core::Result<void>();
-  Json body = Json::object();
-  if (completed) body["completed"] = {{"id", completed->id}, {"bytes", completed->bytes}};
+  admin::EndBackupRequest request;
+  if (completed) request.completed = {.id = completed->id, .bytes = completed->bytes};
+  const ApiJson body = core::json_of(request);
   const std::string action = "end";
   CO_TRY_VOID(co_await post(action, body));
   co_return core::Result<void>();

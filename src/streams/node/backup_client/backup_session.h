@@ -2,13 +2,13 @@
 
 #include <cstdint>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "streams/node/backup_client/backup_routes.h"
 #include "streams/node/repository/backup_writer.h"
+#include "streams/protocol/admin/backups.h"
 
 namespace drivers {
 
@@ -35,10 +35,8 @@ class BackupSession : public std::enable_shared_from_this<BackupSession> {
   bool has_reached_node() const { return routes_.client().has_reached_node(); }
 
  private:
-  using Json = nlohmann::ordered_json;
-
-  ports::Task<core::Result<std::string>> post(std::string action, Json body);
-  ports::Task<core::Result<Json>> wait_for_cut(core::Time deadline);
+  ports::Task<core::Result<std::string>> post(std::string action, ApiJson body);
+  ports::Task<core::Result<admin::BackupStatus>> wait_for_cut(core::Time deadline);
   ports::Task<core::Result<std::string>> read_object(core::ObjectId object, std::uint64_t position,
                                                      std::uint64_t length);
   static ports::Task<void> keep_renewing(std::shared_ptr<BackupSession> self);

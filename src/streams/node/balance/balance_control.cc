@@ -58,20 +58,21 @@ ports::Task<BalanceStatus> BalanceControl::status() {
   status.plan = stream::plan_balance(status.census, stream::kStopTolerance);
   status.is_balanced =
       stream::plan_balance(status.census, stream::kStartTolerance).total_moves == 0;
-  status.warnings = stream::node_warnings(*status.view);
+  status.warnings = texts_of(stream::balance_problems(*status.view));
   if (!stream::supports_balancing(*status.view)) {
     status.warnings.push_back(format_level_refusal(*status.view));
   }
   co_return status;
 }
 
-ports::Task<core::Result<BalanceStep>> BalanceControl::step(stream::BalanceScope scope) {
+ports::Task<core::Result<admin::BalanceStep>> BalanceControl::step(stream::BalanceScope scope) {
   CO_TRY_VOID(co_await check_format_level());
   co_await wait_for_transfers();
   const stream::ViewPtr view = local_.view();
   const stream::Census census = co_await take_census(view, scope);
   const stream::BalancePlan plan = stream::plan_balance(census, stream::kStopTolerance);
-  BalanceStep step{.remaining = plan.total_moves, .pending = stream::running_transfers(*view)};
+  admin::BalanceStep step{.remaining = plan.total_moves,
+                          .pending = stream::running_transfers(*view)};
   if (step.pending > 0) {
     step.waiting_for = fmt::format("{} transfers have not finished", step.pending);
     co_return step;

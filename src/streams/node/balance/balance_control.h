@@ -7,6 +7,7 @@
 #include "base/cluster/heartbeat_clock.h"
 #include "streams/engine/local_node.h"
 #include "streams/model/balance/balance_plan.h"
+#include "streams/protocol/admin/balance.h"
 
 namespace drivers {
 
@@ -16,15 +17,6 @@ struct BalanceStatus {
   stream::BalancePlan plan;
   bool is_balanced = false;  // Automatic balancing would not start.
   std::vector<std::string> warnings;
-};
-
-struct BalanceStep {
-  std::uint64_t started = 0;    // Transfers that this step started.
-  std::uint64_t remaining = 0;  // Planned moves that have not started.
-  std::uint64_t pending = 0;    // Transfers under way, including the started ones.
-  std::string waiting_for{};    // Why planned moves were held back. May be empty.
-
-  bool is_done() const { return started == 0 && remaining == 0 && pending == 0; }
 };
 
 /// The balancing operations, for the admin API and for the lease holder. Has no state, and is safe
@@ -41,7 +33,7 @@ class BalanceControl {
   ports::Task<BalanceStatus> status();
 
   /// Waits briefly for the previous step's transfers, and starts the next ones if they have ended.
-  ports::Task<core::Result<BalanceStep>> step(stream::BalanceScope scope);
+  ports::Task<core::Result<admin::BalanceStep>> step(stream::BalanceScope scope);
 
   ports::Task<core::Result<void>> set_automatic(bool is_automatic);
   ports::Task<core::Result<void>> set_mode(core::NodeId node, stream::NodeMode mode);

@@ -74,11 +74,11 @@ class Balancer {
     if (!engine_.holds_lease() || timers_.now() < next_step_) co_return false;
     // A drain does not wait for the membership to settle.
     if (stream::has_streams_to_drain(*engine_.view())) {
-      const BalanceStep drained = co_await step(stream::BalanceScope::drain);
+      const admin::BalanceStep drained = co_await step(stream::BalanceScope::drain);
       if (!drained.is_done()) co_return drained.started > 0;
     }
     if (!trigger_.is_running()) co_return false;
-    const BalanceStep balanced = co_await step(stream::BalanceScope::all);
+    const admin::BalanceStep balanced = co_await step(stream::BalanceScope::all);
     if (balanced.is_done()) {
       trigger_.end_run(timers_.now());
       engine_.log("automatic balancing finished");
@@ -86,9 +86,9 @@ class Balancer {
     co_return balanced.started > 0;
   }
 
-  ports::Task<BalanceStep> step(stream::BalanceScope scope) {
-    const core::Result<BalanceStep> result = co_await control_.step(scope);
-    BalanceStep done{.remaining = 1};
+  ports::Task<admin::BalanceStep> step(stream::BalanceScope scope) {
+    const core::Result<admin::BalanceStep> result = co_await control_.step(scope);
+    admin::BalanceStep done{.remaining = 1};
     if (result) {
       done = *result;
     } else {

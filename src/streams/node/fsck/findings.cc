@@ -31,7 +31,7 @@ std::string line_of(const Finding& finding) {
   return line + "\n";
 }
 
-std::string line_of(const FsckCounts& counts) {
+std::string line_of(const admin::FsckCounts& counts) {
   return fmt::format(
       "checked {} log entries, {} write-ahead log records, {} data objects, {} bytes: {} damaged\n",
       counts.entries, counts.records, counts.objects, counts.bytes, counts.damaged);

@@ -8,6 +8,7 @@
 
 #include "base/core/result.h"
 #include "streams/engine/audit/damage.h"
+#include "streams/protocol/admin/damage.h"
 
 namespace drivers {
 
@@ -24,17 +25,7 @@ struct Finding {
 /// `damage: WHAT PLACE: RULE (streams a, b)`, one line.
 std::string line_of(const Finding& finding);
 
-/// What was looked at, and how much of it is damaged.
-struct FsckCounts {
-  std::uint64_t entries = 0;
-  std::uint64_t records = 0;
-  std::uint64_t objects = 0;
-  std::uint64_t bytes = 0;
-  std::uint64_t damaged = 0;
-  bool operator==(const FsckCounts&) const = default;
-};
-
-std::string line_of(const FsckCounts& counts);
+std::string line_of(const admin::FsckCounts& counts);
 
 /// What a look at something in use found damaged. A second look finds damage again, at the same
 /// place and for the same reason, and does not find again what only changed while it was looked at.
@@ -59,7 +50,7 @@ class FindingSink {
       : write_(std::move(write)), is_wanted_(std::move(is_wanted)) {}
 
   void add(const Finding& finding);
-  FsckCounts& counts() { return counts_; }
+  admin::FsckCounts& counts() { return counts_; }
 
   /// The first line that could not be written ends all further writing.
   const core::Result<void>& written() const { return written_; }
@@ -68,7 +59,7 @@ class FindingSink {
  private:
   Write write_;
   std::function<bool()> is_wanted_;
-  FsckCounts counts_;
+  admin::FsckCounts counts_;
   core::Result<void> written_;
 };
 

@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "streams/node/repair/repair_source.h"
+#include "streams/protocol/admin/backups.h"
 
 namespace drivers {
 
@@ -88,7 +89,8 @@ class RepairClient {
     core::Time noticed = setup_.timers.now();
     for (std::optional<core::ObjectId> from = first; from;) {
       const Step step = [this, from] {
-        return routes_.post("repair/scan", fmt::format(R"({{"object":{}}})", raw(*from)));
+        const admin::RepairScanRequest request{.object = raw(*from)};
+        return routes_.post("repair/scan", core::json_of(request).dump());
       };
       CO_TRY(const std::string response, co_await retry(step));
       CO_TRY(auto found, core::decoded<stream::RepairScan>(response));

@@ -2,11 +2,11 @@
 
 #include <simdjson.h>
 
-#include <nlohmann/json.hpp>
-
 #include "base/core/encoding/number.h"
 #include "base/core/encoding/percent.h"
+#include "base/core/json/message_codec.h"
 #include "base/http/target.h"
+#include "streams/protocol/admin/listings.h"
 #include "streams/protocol/http/answer.h"
 #include "streams/protocol/http/offset_text.h"
 #include "streams/protocol/http/stored_name.h"
@@ -14,8 +14,6 @@
 
 namespace durable {
 namespace {
-
-using Json = nlohmann::ordered_json;
 
 std::string without_slashes(std::string text) {
   text.erase(0, std::min(text.find_first_not_of('/'), text.size()));
@@ -39,18 +37,18 @@ std::string name_of_cursor(std::string cursor) {
   return core::percent_decode(std::string_view(cursor).substr(1)).value_or(cursor);
 }
 
-Json json_of(const ListItem& item) {
+admin::ListedStream listed_stream(const ListItem& item) {
   const stream::StreamFacts& facts = item.facts;
   const std::string name = public_name(item.name);
-  Json json{{"name", name},
-            {"content_type", facts.config.content_type},
-            {"start_offset", offset_text(facts.start)},
-            {"next_offset", offset_text(facts.tail)},
-            {"closed", facts.closed}};
-  if (facts.config.ttl_s) json["ttl"] = *facts.config.ttl_s;
-  if (!facts.config.expires_at.empty()) json["expires_at"] = facts.config.expires_at;
-  if (!is_utf8(name)) json["path"] = stream_path(name);
-  return json;
+  admin::ListedStream listed{.name = name,
+                             .content_type = facts.config.content_type,
+                             .start_offset = offset_text(facts.start),
+                             .next_offset = offset_text(facts.tail),
+                             .closed = facts.closed,
+                             .ttl = facts.config.ttl_s,
+                             .expires_at = facts.config.expires_at};
+  if (!is_utf8(name)) listed.path = stream_path(name);
+  return listed;
 }
 
 }  // namespace
@@ -74,12 +72,11 @@ Parsed<ListQuery> parse_list(std::string_view text) {
 }
 
 core::HttpResponse answer_list(const ListQuery& query, const std::vector<ListItem>& items) {
-  Json streams = Json::array();
-  for (const ListItem& item : items) streams.push_back(json_of(item));
-  Json body{{"streams", std::move(streams)}};
+  admin::StreamPage page;
+  for (const ListItem& item : items) page.streams.push_back(listed_stream(item));
   if (items.size() >= query.limit)
-    body["next_start_after"] = cursor_of(public_name(items.back().name));
-  return answer_json(200, body);
+    page.next_start_after = cursor_of(public_name(items.back().name));
+  return answer_json(200, core::json_of(page));
 }
 
 }  // namespace durable

@@ -6,7 +6,7 @@
 namespace durable {
 
 // The first release accepted names that are now invalid or reserved. Such legacy names cannot be
-// created, but a converted stream keeps its name in URLs (docs/internals/decisions/0006-names.md).
+// created, but a converted stream keeps its name in URLs (docs/internals/formats/format-1.md).
 //
 // `__groups`, `__access` and the names below them now belong to internal streams. A client's stream
 // with such a name is therefore stored with a control character after that first segment.

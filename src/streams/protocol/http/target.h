@@ -15,7 +15,7 @@ inline constexpr std::string_view kStreamRoot = "/v1/stream/";
 inline constexpr std::size_t kMaxStreamName = 1024;
 
 /// The rule that the name of a new stream breaks, or null: valid UTF-8, no control characters, and
-/// no segment that is `.` or `..`. docs/internals/decisions/0006-names.md
+/// no segment that is `.` or `..`. docs/internals/http-server.md
 const char* broken_name_rule(std::string_view name);
 
 /// The paths below which streams are: kStreamRoot always, and others that an operator wants. Where

@@ -25,7 +25,7 @@ class DriveWorkerMain : public testing::Environment {
     (void)std::fflush(stdout);
     ::dup2(output_, STDOUT_FILENO);
     ::close(output_);
-    run_drive_worker(STDIN_FILENO);
+    run_drive_worker();
   }
 
  private:

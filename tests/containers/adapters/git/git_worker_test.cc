@@ -7,6 +7,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/use_future.hpp>
 
+#include "base/adapters/clock/asio_timers.h"
+
 namespace adapters {
 namespace {
 
@@ -15,9 +17,11 @@ using testing::HasSubstr;
 /// What becomes of a question to a process that does this.
 core::Error ask(const std::string& script) {
   boost::asio::io_context loop;
-  GitWorker worker(loop.get_executor(), {.cache = "/nonexistent",
-                                         .start = {"/bin/sh", "-c", script},
-                                         .patience = std::chrono::milliseconds(300)});
+  AsioTimers timers;
+  GitWorker worker(loop.get_executor(), timers,
+                   {.cache = "/nonexistent",
+                    .start = {"/bin/sh", "-c", script},
+                    .patience = std::chrono::milliseconds(300)});
   auto asked = boost::asio::co_spawn(loop, worker.newest({}, "a"), boost::asio::use_future);
   loop.run();
   const auto answer = asked.get();
@@ -26,13 +30,15 @@ core::Error ask(const std::string& script) {
 
 TEST(GitWorkerTest, AProcessThatHangsIsKilled) {  // Q51
   EXPECT_THAT(ask("exec sleep 1000").context, HasSubstr("timed out after"));
-  EXPECT_THAT(ask("trap '' TERM; cat >/dev/null; while :; do :; done").context,
-              HasSubstr("timed out after"));
+  EXPECT_THAT(ask("trap '' TERM; while :; do :; done").context, HasSubstr("timed out after"));
 }
 
 TEST(GitWorkerTest, AProcessThatFailsIsToldFromOneThatAnswers) {
   EXPECT_THAT(ask("exit 1").context, HasSubstr("exited without a result"));
-  EXPECT_EQ(ask("cat >/dev/null; echo nonsense").code, core::Errc::corrupt);
+  // Each script responds with a length and that many bytes: no response, and an empty reply.
+  for (const std::string bytes : {R"(\1\0\0\0\0\0\0\0x)", R"(\3\0\0\0\0\0\0\0\202\1\100)"}) {
+    EXPECT_EQ(ask("printf '" + bytes + "' >&0; exec sleep 1000").code, core::Errc::corrupt);
+  }
 }
 
 }  // namespace

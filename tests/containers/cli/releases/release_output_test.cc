@@ -13,7 +13,9 @@ std::string line_for(const char* fields) {
       "instances_after": 2, "settings": [], "restarts": [], "failed": [], "order": null,
       "stop_first_reason": null, "parallelism": null, "unbuilt": false})");
   service.update(ApiJson::parse(fields));
-  const std::string text = dry_run_text({{"name", "s"}, {"services", ApiJson::array({service})}});
+  api::DeployResult response{.name = "s", .warnings = {}};
+  response.forecast.services = {core::read_response<api::ServiceForecast>(service).value()};
+  const std::string text = dry_run_text(response);
   return text.substr(0, text.find('\n'));
 }
 
@@ -32,18 +34,12 @@ TEST(DryRunTextTest, EachActionHasALine) {
             "s.web: restarts s.web.1, s.web.2 (stop-first because it writes to /d, 1 at a time)");
 }
 
-TEST(ReleaseWaitTest, OlderViewsOtherServicesAndEarlierUpdatesAreIgnored) {
-  const ApiJson stack = ApiJson::parse(R"({"applied_index": 20, "leaving": [{"id": "s.db.1"}],
-      "instances": [{"id": "s.web.1", "service": "web"}, {"id": "s.web.x.1", "service": "web.x"}],
-      "updates": [{"service": "web", "phase": "rolled_back", "since": 10},
-                  {"service": "web.x", "phase": "paused", "since": 20}]})");
-  const InstanceFilter web = instances_of_service("s.web");
-  EXPECT_EQ(select_changed(stack, 21, web).error().code, core::Errc::unavailable);
-  const ApiJson selected = *select_changed(stack, 20, web);
-  EXPECT_EQ(selected["instances"].size(), 1u);
-  EXPECT_TRUE(selected["leaving"].empty());
-  EXPECT_TRUE(selected["updates"].empty());
-  EXPECT_EQ((*select_changed(stack, 10, web))["updates"].size(), 1u);
+TEST(ReleaseWaitTest, AServiceSelectsOnlyItsOwnInstances) {
+  const InstanceWait wait = wait_for_change("s.web", 20, {});
+  EXPECT_EQ(wait.stack, "s");
+  EXPECT_TRUE(wait.is_selected("s.web.1"));
+  EXPECT_FALSE(wait.is_selected("s.web.x.1"));
+  EXPECT_FALSE(wait_for_change("s", 20, {}).is_selected);
 }
 
 }  // namespace release_output_test

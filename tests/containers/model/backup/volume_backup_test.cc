@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <nlohmann/json.hpp>
+
 #include "containers/model/volumes/volume_table.h"
 #include "tests/containers/support/container_world.h"
 
@@ -116,7 +118,7 @@ TEST(VolumeBackupTest, AMalformedRowIsRefusedWithItsPlace) {
   const std::string row = R"({"name":"v","type":"named","node":"a","path":"v"})";
   EXPECT_EQ(error("[" + row + "]"), "");
   EXPECT_EQ(error(R"([{"name":"v","type":"named","node":"a","path":"nfs.test/export"}])"), "");
-  EXPECT_EQ(error("{}"), "volumes.json: 'volumes' must be a list");
+  EXPECT_EQ(error("{}"), "volumes.json: 'volumes' must be a list, not an object");
   EXPECT_THAT(error("[" + row + "," + row + "]"), HasSubstr("volume 2: 'v' is listed twice"));
   EXPECT_THAT(error("[" + row + "]", R"({"x":"other"})"), HasSubstr("'aliases' must be"));
   EXPECT_THAT(error(R"([{"name":"v","type":"named","drive":"d","path":"a/../.."}])"),
@@ -124,8 +126,9 @@ TEST(VolumeBackupTest, AMalformedRowIsRefusedWithItsPlace) {
   EXPECT_THAT(error(R"([{"name":"v","type":"named","node":"a","path":"../v"}])"),
               HasSubstr("'path' must be the name of a Docker volume"));
   EXPECT_THAT(error(R"([{"name":"v","type":"named","path":"v"}])"), HasSubstr("'node' must be"));
-  EXPECT_THAT(error(R"([{"name":"v","type":7,"node":"a","path":"v"}])"), HasSubstr("'type'"));
-  EXPECT_THAT(error("[7]"), HasSubstr("must be a JSON object"));
+  EXPECT_THAT(error(R"([{"name":"v","type":7,"node":"a","path":"v"}])"),
+              HasSubstr("'volumes[0].type'"));
+  EXPECT_THAT(error("[7]"), HasSubstr("'volumes[0]' must be an object"));
 }
 
 TEST(VolumeBackupTest, TheDigestOfASeedIsEncryptedAndAlwaysToTheSameBytes) {

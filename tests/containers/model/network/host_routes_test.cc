@@ -43,7 +43,7 @@ TEST_F(HostRoutesTest, AWiderRouteIsNoConflictForAnExistingNetwork) {
   add_route("10.84.0.0/21", true);
   EXPECT_EQ(NetworkHealth(world_.state()).problem(NodeId{2}), "");
   EXPECT_THAT(plan_network(world_.state(), NodeId{2}).subnets, ElementsAre(subnet("10.84.0.0/22")));
-  EXPECT_THAT(network_warnings(world_.state()), IsEmpty());
+  EXPECT_THAT(warnings_of(network_problems(world_.state())), IsEmpty());
 }
 
 TEST_F(HostRoutesTest, AnEqualRouteIsAConflict) {

@@ -213,7 +213,8 @@ TEST_F(NetworkHealthTest, TheNodeThatMostOthersCannotReachIsBlamed) {
   EXPECT_THAT(problem(1), HasSubstr("as seen from b, c; check that UDP port 8422"));
   EXPECT_EQ(problem(2), "");
   EXPECT_EQ(problem(3), "");
-  EXPECT_THAT(network_warnings(world_.state()), ElementsAre(HasSubstr("node a gets no instances")));
+  EXPECT_THAT(warnings_of(network_problems(world_.state())),
+              ElementsAre(HasSubstr("node a gets no instances")));
 }
 
 TEST_F(NetworkHealthTest, IfAllTunnelsAreDownOneNodeRemainsUsable) {
@@ -229,7 +230,7 @@ TEST_F(NetworkHealthTest, ReportsOfAndAboutAbsentNodesAreIgnored) {
   world_.set_reachable(3, false);
   EXPECT_EQ(problem(1), "");
   EXPECT_EQ(problem(2), "");
-  EXPECT_THAT(network_warnings(world_.state()), IsEmpty());
+  EXPECT_THAT(warnings_of(network_problems(world_.state())), IsEmpty());
 }
 
 TEST_F(NetworkHealthTest, RouteConflictsBlockedPortsAndAnUnusableFloatingIpAreReported) {
@@ -239,7 +240,7 @@ TEST_F(NetworkHealthTest, RouteConflictsBlockedPortsAndAnUnusableFloatingIpAreRe
   });
   world_.change_settings(
       [](NetworkSettings& settings) { settings.floating_ip = tests::ip("198.51.100.1"); });
-  EXPECT_THAT(network_warnings(world_.state()),
+  EXPECT_THAT(warnings_of(network_problems(world_.state())),
               ElementsAre(HasSubstr("port 80/tcp is not published on node a"),
                           HasSubstr("route to 10.84.1.0/24 overlaps network shop_default"),
                           HasSubstr("no node can hold the floating IP 198.51.100.1")));

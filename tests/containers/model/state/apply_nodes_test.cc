@@ -194,14 +194,14 @@ TEST(ContainerNodesTest, SoManyVotersStayThatMoreThanHalfAnswer) {
 
 TEST(ContainerNodesTest, AnEvenNumberOfVotersIsWarnedOf) {  // Q47
   ContainerWorld world;
-  EXPECT_TRUE(voter_warnings(world.state()).empty());
+  EXPECT_TRUE(warnings_of(voter_problems(world.state())).empty());
   world.apply(SetRole{.node = NodeId{3}, .role = NodeRole::learner});
-  EXPECT_EQ(voter_warnings(world.state()),
+  EXPECT_EQ(warnings_of(voter_problems(world.state())),
             std::vector<std::string>{
                 "the cluster has an even number of voters (2). Losing 1 of them breaks the quorum "
                 "and stops all containers, just as with 1; add a voter or demote one"});
   world.apply(RemoveNode{.node = NodeId{2}});
-  EXPECT_TRUE(voter_warnings(world.state()).empty());
+  EXPECT_TRUE(warnings_of(voter_problems(world.state())).empty());
 }
 
 }  // namespace

@@ -41,6 +41,9 @@ class Proposer {
       command.row.fsid = std::to_string(below(2));
       return command;
     }
+    if (state_.cluster.supports(container::feature::kNotifications) && random_.chance(2)) {
+      return notification_command();
+    }
     if (has_operations() && random_.chance(20)) return operations_command();
     switch (random_.below(33)) {
       case 0:
@@ -103,6 +106,25 @@ class Proposer {
         .identity = {1, 2}, .label = "test", .node = "n1", .address = "n1:1", .key = "k1"};
     if (random_.chance(40)) found.format_level = container::kNewestFormat;
     return found;
+  }
+
+  Command notification_command() {
+    const std::string name = "hook" + std::to_string(below(2));
+    const auto [webhook, row] = one_of(state_.notifications.webhooks);
+    switch (below(6)) {
+      case 0: return container::SetWebhook{name, {.encrypted_url = std::to_string(below(2))}, 1};
+      case 1: return container::RemoveWebhook{name, time()};
+      case 2: return container::SetHeartbeat{"url", below(3), time()};
+      case 3:
+        return container::ReportDelivery{webhook, row.version,
+                                         row.outbox.empty() ? Index{} : row.outbox[0]->index,
+                                         random_.chance(30) ? "refused" : ""};
+      default: break;
+    }
+    cluster::Problem problem;
+    problem.kind = std::to_string(below(3));
+    return container::RecordProblems{
+        lead(), state_.notifications.recorded, {problem}, {std::to_string(below(3))}, time()};
   }
 
   bool has_operations() const { return state_.cluster.supports(container::feature::kOperations); }

@@ -12,7 +12,7 @@ class StreamStackTest : public testing::Test {
  protected:
   /// The state after a first run.
   void deploy() {
-    project_ = {.compose = "services: {}\n" + project_marker("0123"),
+    project_ = {.compose = "services: {} # STREAMS_ADMIN_ENDPOINTS\n" + project_marker("0123"),
                 .variables = plan().variables,
                 .password_fingerprint = "0123",
                 .has_admin_token = true};

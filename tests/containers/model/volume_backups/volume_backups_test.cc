@@ -112,10 +112,10 @@ TEST_F(VolumeBackupsTest, AStacksVolumesOnCephShareOneSnapshotAndALocalOneNeedsA
   EXPECT_THAT(backup_groups(state()),
               ElementsAre(BackupGroup{{BackupMethod::snapshot}, {db, files}}));
   EXPECT_THAT(refusal_of(backup_group_of(state(), local.name, "")), HasSubstr("method is unset"));
-  EXPECT_THAT(volume_backup_warnings(state(), kSetUp),
+  EXPECT_THAT(warnings_of(volume_backup_problems(state(), kSetUp)),
               ElementsAre(HasSubstr("not backed up: shop_data")));
   choose({BackupMethod::none});
-  EXPECT_THAT(volume_backup_warnings(state(), kSetUp), IsEmpty());
+  EXPECT_THAT(warnings_of(volume_backup_problems(state(), kSetUp)), IsEmpty());
 
   const VolumeJob job = plan(files.name);
   EXPECT_TRUE(job.is_live);
@@ -149,7 +149,8 @@ TEST_F(VolumeBackupsTest, ABackupIsDueAtItsTimeAndOverdueAnIntervalLater) {
   back_up(db.name, kFirstSlot + kHour);
   EXPECT_EQ(health(db, kFirstSlot + 2 * kDay - 1), BackupHealth::ok);
   EXPECT_EQ(backup_status_of(state(), db, kFirstSlot + kHour).due_ms, kFirstSlot + kDay);
-  EXPECT_THAT(volume_backup_warnings(state(), kFirstSlot + 2 * kDay).at(0), HasSubstr("overdue"));
+  EXPECT_THAT(warnings_of(volume_backup_problems(state(), kFirstSlot + 2 * kDay)).at(0),
+              HasSubstr("overdue"));
 }
 
 TEST_F(VolumeBackupsTest, AStoppedServiceStartsAgainBeforeRetentionAndOneBackupRunsAtATime) {
@@ -225,9 +226,9 @@ TEST_F(VolumeBackupsTest, ARepositoryOnTheOwnStorageGetsAWarning) {
   own.ceph.fsid = "fsid";
   const auto warning = testing::Contains(HasSubstr("on the cluster's own storage"));
   own.volume_backups.settings.repository = "/mnt/clouduler/ceph/repo";
-  EXPECT_THAT(volume_backup_warnings(own, kSetUp), warning);
+  EXPECT_THAT(warnings_of(volume_backup_problems(own, kSetUp)), warning);
   own.volume_backups.settings.repository = "/mnt/clouduler/ceph2";
-  EXPECT_THAT(volume_backup_warnings(own, kSetUp), testing::Not(warning));
+  EXPECT_THAT(warnings_of(volume_backup_problems(own, kSetUp)), testing::Not(warning));
 }
 
 TEST_F(VolumeBackupsTest, TheCopiesOfLostNodesGoToDifferentMembers) {
@@ -346,7 +347,7 @@ TEST_F(VolumeBackupsTest, ABackupThatIsDatedInTheFutureIsOverdueAndTheNextOneIsD
   const core::WallMs now_ms = kSetUp + 2 * kDay;
   EXPECT_TRUE(next_due_backup(state(), now_ms));
   EXPECT_EQ(health(db, now_ms), BackupHealth::overdue);
-  EXPECT_THAT(volume_backup_warnings(state(), now_ms),
+  EXPECT_THAT(warnings_of(volume_backup_problems(state(), now_ms)),
               testing::Contains(HasSubstr("in the future")));
   const BackupAttempts attempts{{db, now_ms}, {files, now_ms}};
   EXPECT_FALSE(next_due_backup(state(), now_ms + kHour, attempts));

@@ -51,14 +51,15 @@ def is_installed(node):
 
 
 def test_the_network_guide_works_as_written():
-    *steps, clean = container_steps("docs/how-to/containers-network.md")
+    firewall, address_range, *steps, clean = container_steps("docs/how-to/containers-network.md")
+    turn_on, = container_steps("docs/how-to/upgrade.md", "a")
     with network_cluster() as cluster:
         a, b, c = cluster.nodes.values()
         a.put("/v1/settings/network", {"enabled": False, "port_mode": "host"})  # As in an upgraded cluster.
         for host in cluster.hosts:
             host.docker("tag", IMAGE, "busybox")  # There is no registry.
             host.run("nft", "-f", "-", input=FIREWALL)
-        for step in steps:
+        for step in (firewall, address_range, turn_on, *steps):
             follow(cluster, step)
 
         replicas = {container.exec("hostname") for container in cluster.containers("shop.web")}

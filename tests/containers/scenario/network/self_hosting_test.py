@@ -48,7 +48,7 @@ class StreamCluster:
         # `token create` would address the container cluster if CLOUDULER_API were set for it.
         shell = f"""cd {self.folder}
             clouduler() {{ if [ "$1" = stack ]; then {BINARY} "$@" --api {first.url} --timeout 240; else {BINARY} "$@"; fi; }}\n"""
-        printed = run_in_one_shell(container_steps("docs/how-to/streams-earlier-stack.md"),
+        printed = run_in_one_shell(container_steps("docs/how-to/upgrade.md", "earlier"),
                                    lambda script: first.host.run("bash", "-euo", "pipefail", "-c", shell + script))
         assert "hello" in printed.splitlines()
 

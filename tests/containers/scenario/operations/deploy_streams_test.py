@@ -1,4 +1,7 @@
-"""`storage deploy-streams` against a mock of the container API: its project directory, its refusals and its stack file."""
+"""`storage deploy-streams` against a mock of the container API: its project directory, its refusals and its stack file.
+
+The mock also serves the cases of other storage and volume commands that are hard to get from a real node.
+"""
 import http.server
 import json
 import os
@@ -11,8 +14,22 @@ from docker_host import docker_network  # noqa: F401
 
 from conftest import BINARY, ROOT
 
-SECRETS = ("postgres-password", "admin.token", "s3-secret-key", "key.pem", "ca-key.pem", ".env")
-DATABASE = {"name": "streams_database", "drive": "ceph", "path": "streams/database", "phase": "present"}
+SECRETS = ("postgres-password", "admin.token", "s3-secret-key", "key.pem", "ca-key.pem", ".env", "backup-credentials")
+DATABASE = {"name": "streams_database", "node": "", "stack": "streams", "kind": "named", "in_use": True, "used_by": [],
+            "type": "named", "phase": "present", "writers": [], "location": "drive:ceph/streams/database", "drive": "ceph",
+            "path": "streams/database", "target": None, "source": None, "job": None}
+STORAGE = {"configured": True, "drive": "ceph", "fsid": "", "state": "healthy", "summary": "", "copies": 3, "rebuilt_percent": None,
+           "total_bytes": None, "used_bytes": None, "gateways": True, "hosts": [], "pending": [], "problems": [], "warnings": [],
+           "ceph_health": []}
+NETWORK = {"enabled": True, "mtu": 1420, "floating_ip": None, "nodes": [], "warnings": []}
+NODE = {"role": "voter", "reachable": True, "availability": "active", "fenced": False, "leader": False, "last_probe": None,
+        "problem": None, "labels": {}, "drives": {}, "instance_count": 0}
+STACK = {"name": "streams", "version": 1, "deployed_at": None, "service_count": 0, "instance_count": 0, "up": 0, "services": [],
+         "instances": [], "leaving": [], "variables": []}
+
+
+def volume_list(*volumes):
+    return {"volumes": volumes, "warnings": []}
 
 
 class MockApi(http.server.BaseHTTPRequestHandler):
@@ -22,9 +39,9 @@ class MockApi(http.server.BaseHTTPRequestHandler):
         status, response = 200, cluster.responses.get(self.path)
         if self.command == "PUT":
             cluster.deploys.append(body)
-            cluster.responses[self.path] = {"compose": body["compose"]}
-            cluster.responses["/v1/volumes"] = {"volumes": [DATABASE]}
-            response = {"stopped": True}  # The command then waits for no instance.
+            cluster.responses[self.path] = STACK | {"compose": body["compose"]}
+            cluster.responses["/v1/volumes"] = volume_list(DATABASE)
+            response = {"name": "streams", "warnings": [], "stopped": True}  # The command then waits for no instance.
         elif self.command == "POST" and cluster.gateway_delays > 0:
             cluster.gateway_delays -= 1
             status, response = 503, {"error": "unavailable", "message": "the gateways are starting"}
@@ -45,10 +62,11 @@ class MockApi(http.server.BaseHTTPRequestHandler):
 class Cluster:
     def __init__(self, folder, port):
         self.folder, self.directory, self.deploys, self.gateway_delays = folder, folder / "streams", [], 0
-        self.nodes = [{"id": number, "name": name, "address": f"192.0.2.{number}:8421"} for number, name in enumerate("abc", 1)]
+        self.nodes = [NODE | {"id": number, "name": name, "address": f"192.0.2.{number}:8421"}
+                      for number, name in enumerate("abc", 1)]
         self.bucket = {"name": "streams", "port": 7480, "region": "default", "access_key": "ACCESS", "secret_key": "s3/secret"}
-        self.responses = {"/v1/storage": {"configured": True, "drive": "ceph"}, "/v1/network": {"enabled": True},
-                          "/v1/nodes": {"nodes": self.nodes}, "/v1/volumes": {"volumes": []}, "/v1/storage/buckets": self.bucket}
+        self.responses = {"/v1/storage": STORAGE, "/v1/network": NETWORK, "/v1/nodes": {"nodes": self.nodes, "warnings": []},
+                          "/v1/volumes": volume_list(), "/v1/storage/buckets": self.bucket}
         docker = folder / "bin/docker"
         docker.parent.mkdir()
         docker.write_text("#!/bin/sh\necho No such image >&2; exit 1\n")
@@ -114,7 +132,7 @@ def test_a_later_run_keeps_secrets_and_edits_and_certifies_a_new_node(cluster):
     before = cluster.files()
     cluster.deploy()
     assert cluster.files() == before
-    cluster.nodes[2] = {"id": 4, "name": "d", "address": "192.0.2.4:8421"}
+    cluster.nodes[2] = NODE | {"id": 4, "name": "d", "address": "192.0.2.4:8421"}
     cluster.deploy()
     assert {name for name, text in cluster.files().items() if text != before[name]} == {".env", "client.env", "cert.pem"}
     assert cluster.is_certified("-verify_ip", "192.0.2.4")
@@ -127,7 +145,7 @@ def test_a_run_that_was_interrupted_after_any_file_is_completed(cluster):
     for count in range(1, len(order)):
         for name in order[count:]:
             (cluster.directory / name).unlink()
-        cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": {"volumes": []}}
+        cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": volume_list()}
         cluster.deploy()
         assert cluster.files()["postgres-password"] == password and cluster.is_certified("-verify_ip", "192.0.2.1")
 
@@ -145,10 +163,10 @@ def test_after_a_restore_on_new_storage_the_command_names_the_steps(cluster):
     before = cluster.files()
     cluster.bucket |= {"access_key": "NEW", "secret_key": "new"}
     assert "a volume backup does not contain the bucket" in cluster.deploy(status=1)
-    cluster.responses["/v1/volumes"] = {"volumes": [DATABASE | {"phase": "missing"}]}
+    cluster.responses["/v1/volumes"] = volume_list(DATABASE | {"phase": "missing"})
     assert "volume rm streams_database --forget" in cluster.deploy(status=1)
     assert cluster.files() == before
-    cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": {"volumes": []}}
+    cluster.responses |= {"/v1/stacks/streams": None, "/v1/volumes": volume_list()}
     assert "No stream node runs" in cluster.deploy("--replicas=0")
     assert {name for name, text in cluster.files().items() if text != before[name]} == {".env", "s3-secret-key"}
 
@@ -165,7 +183,10 @@ def test_a_certificate_without_its_ca_key_is_kept_while_it_names_all_nodes(clust
 @pytest.mark.parametrize(("word", "text"), [
     ("My_Streams", "it also names the bucket"), ("--wal=disk", "must be s3 or postgres"), ("--replicas=4", "the cluster has 3"),
     ("--advertise=a=a.example:9092", "without a port"), ("--advertise=x=x.example", "has no node x"),
-    ("--postgres-image=a\nB=c", "must be the name of an image"), ("--timeout=soon", "must be a duration")])
+    ("--postgres-image=a\nB=c", "must be the name of an image"), ("--timeout=soon", "must be a duration"),
+    ("--backup-to=backups", "absolute path"), ("--backup-to=s3://key:secret@backups", "without credentials"),
+    ("--backup-to=s3://backups", "needs --backup-credentials"), ("--backup-credentials=missing", "must be an AWS credentials file"),
+    ("--backup-every=1s", "from 1m to 365d"), ("--backup-retention=30d", "add --backup-to")])
 def test_an_invalid_argument_changes_nothing(cluster, word, text):
     assert text in cluster.deploy(word, status=2)
     assert not cluster.deploys and not cluster.directory.exists()
@@ -173,8 +194,9 @@ def test_an_invalid_argument_changes_nothing(cluster, word, text):
 
 @pytest.mark.parametrize(("path", "response", "text"), [
     ("/v1/storage", {"configured": False}, "run `clouduler storage init`"), ("/v1/storage", None, "run `clouduler storage init`"),
-    ("/v1/network", {"enabled": False}, "needs the cluster network"),
-    ("/v1/stacks/streams", {"compose": (ROOT / "packaging/streams-stack.yaml").read_text()}, "this command did not create it")],
+    ("/v1/network", NETWORK | {"enabled": False}, "needs the cluster network"),
+    ("/v1/stacks/streams", STACK | {"compose": (ROOT / "packaging/streams-stack.yaml").read_text()},
+     "this command did not create it")],
     ids=["no storage", "earlier release", "no network", "earlier stack"])
 def test_an_unsuitable_cluster_is_left_alone(cluster, path, response, text):
     cluster.responses[path] = response
@@ -182,6 +204,65 @@ def test_an_unsuitable_cluster_is_left_alone(cluster, path, response, text):
     assert not cluster.deploys and not cluster.directory.exists()
 
 
+@pytest.mark.parametrize(("response", "status", "text"), [
+    (STORAGE, 0, "healthy"), ({"configured": False}, 0, "no storage of its own"),
+    ({name: value for name, value in STORAGE.items() if name != "pending"}, 1, "is malformed: 'pending' is required"),
+    ({"configured": True}, 1, "is malformed"), ({}, 1, "is malformed: 'configured' is required")],
+    ids=["done", "forgotten", "no pending", "no status", "empty"])
+def test_a_wait_for_the_storage_fails_without_the_list_of_pending_work(cluster, response, status, text):
+    cluster.responses |= {"/v1/storage/restart": {"plan": ["restart node a"], "warnings": []}, "/v1/storage": response}
+    printed = cluster.run("storage", "restart", "--yes", "--timeout=5s", status=status)
+    assert text in printed and "--timeout" not in printed
+
+
+def test_volume_inspect_needs_one_copy_but_no_route_for_backups(cluster):
+    copy = {"name": "data", "stack": "shop", "kind": "named", "in_use": False, "used_by": []}
+    cluster.responses["/v1/volumes"] = volume_list(copy | {"node": "a"}, copy | {"node": "b"})
+    cluster.responses["/v1/volumes?node=b"] = volume_list(copy | {"node": "b"})
+    assert "select one with --node" in cluster.run("volume", "inspect", "data", status=1)
+    shown = json.loads(cluster.run("volume", "inspect", "data", "--node=b", "--json"))
+    assert shown == copy | {"node": "b", "backup": None, "warnings": []}
+
+
 def test_the_wait_for_the_gateways_ends_with_the_timeout(cluster):
     cluster.gateway_delays = 100
     assert "--timeout expired before bucket streams was ready: the gateways are starting" in cluster.deploy("--timeout=1ms", status=1)
+
+
+def variables(cluster):
+    return dict(line.split("=", 1) for line in cluster.files()[".env"].splitlines())
+
+
+def test_a_scheduled_backup_is_kept_until_it_is_changed_or_ended(cluster):
+    cluster.deploy()
+    assert (variables(cluster)["STREAMS_MONITOR_REPLICAS"], variables(cluster)["STREAMS_BACKUP_REPLICAS"]) == ("1", "0")
+    keys = cluster.folder / "keys"
+    keys.write_text("[default]\naws_access_key_id=A\naws_secret_access_key=private\n")
+    bucket = "s3://backups/streams?region=eu&endpoint=https://s3.example"
+    assert "private" not in cluster.deploy(f"--backup-to={bucket}", f"--backup-credentials={keys}", "--backup-every=6h")
+    before = cluster.files()
+    assert before["backup-credentials"] == keys.read_text()
+    assert (variables(cluster)["STREAMS_BACKUP_URL"], variables(cluster)["STREAMS_BACKUP_REPLICAS"]) == (bucket, "1")
+    cluster.deploy("--replicas=0")
+    assert (variables(cluster)["STREAMS_MONITOR_REPLICAS"], variables(cluster)["STREAMS_BACKUP_REPLICAS"]) == ("0", "0")
+    cluster.deploy("--replicas=3")
+    assert cluster.files() == before
+    cluster.deploy("--backup-to=/mnt/backups")
+    assert (variables(cluster)["STREAMS_BACKUP_URL"], variables(cluster)["STREAMS_BACKUP_DIRECTORY"]) == ("", "/mnt/backups")
+    cluster.deploy("--backup-to=none")
+    assert variables(cluster)["STREAMS_BACKUP_REPLICAS"] == "0"
+
+
+def test_an_earlier_directory_deploys_unchanged_and_is_offered_the_new_services(cluster):
+    cluster.deploy()
+    compose = cluster.directory / "compose.yaml"
+    current = compose.read_text()
+    compose.write_text(re.sub(r"(?ms)^x-client:.*?(?=^services:)|^  monitor:.*?(?=^  postgres:)", "", current))
+    cluster.run("stack", "deploy", "streams", cwd=cluster.directory)
+    assert "compose.yaml.new, rename that file" in cluster.deploy()
+    assert cluster.deploys[2] == cluster.deploys[1]
+    assert "lacks the services monitor and backup" in cluster.deploy("--backup-to=/mnt/backups", status=1)
+    assert len(cluster.deploys) == 3
+    (cluster.directory / "compose.yaml.new").rename(compose)
+    assert "compose.yaml.new" not in cluster.deploy("--backup-to=/mnt/backups")
+    assert compose.read_text() == current

@@ -61,6 +61,21 @@ def volumes(cluster, stack):
     return {one["name"]: one for one in cluster.first.get("/v1/volumes")["volumes"] if one["stack"] == stack}
 
 
+def test_inspect_shows_one_volume_with_its_backup_state(cluster):
+    deploy(cluster, "one", "data:/data", "drive:shared/one/files:/files")
+    backups = {one["name"]: one["backup"] for one in cluster.first.get("/v1/volume-backups")["volumes"]}
+    listed = volumes(cluster, "one")
+    assert len(listed) == 2
+    for name, volume in listed.items():
+        assert json.loads(cli(cluster, "volume", "inspect", name, "--json")) == volume | {"backup": backups[name], "warnings": []}
+    lines = [line.split() for line in cli(cluster, "volume", "inspect", "one_data", "--node", "a").splitlines()]
+    assert ["location", "node", "a"] in lines and ["backup.state", "off"] in lines
+    assert "volume 'one' does not exist" in cli(cluster, "volume", "inspect", "one", status=1)
+    cluster.remove("one")
+    wait_stopped(cluster)
+    cli(cluster, "volume", "rm", "--yes", *listed)
+
+
 def test_every_kind_is_listed_and_is_removed_only_after_its_stack(cluster):
     deploy(cluster, "all", "data:/data", "/cache", "drive:shared/all/files:/files")
     inside(cluster, "all", "mkdir /files/sub; echo x >/files/sub/file")

@@ -14,9 +14,9 @@ pytestmark = [pytest.mark.long, pytest.mark.ceph, pytest.mark.timeout(1800)]
 GUIDE = "docs/how-to/streams-on-containers.md"
 
 
-def guide_block(text):
+def guide_block(text, page=GUIDE):
     """The block of commands that contains this text."""
-    block, = (block for block in re.findall(r"```sh\n(.*?)```", (ROOT / GUIDE).read_text(), re.S) if text in block)
+    block, = (block for block in re.findall(r"```sh\n(.*?)```", (ROOT / page).read_text(), re.S) if text in block)
     return block
 
 
@@ -74,10 +74,10 @@ def test_streams_and_tokens_move_from_the_earlier_stack_and_survive_the_loss_of_
         variables = import_images([lab.first.host], tmp_path) | {"STREAMS_HOST": lab.first.address, "STREAMS_DRIVE": "ceph"}
         (earlier / ".env").write_text("".join(f"{name}={value}\n" for name, value in variables.items()))
         shutil.copy(STACK, earlier)
-        run_in_one_shell(container_steps("docs/how-to/streams-earlier-stack.md"),
+        run_in_one_shell(container_steps("docs/how-to/upgrade.md", "earlier"),
                          lambda script: stack.shell(f"cd earlier; export CLOUDULER_SEND_IMAGES=true\n{script}"))
         assert "this command did not create it" in stack.shell("! clouduler storage deploy-streams 2>&1")
-        stack.shell("cd earlier\n" + guide_block("STREAMS_HOST"))
+        stack.shell("cd earlier\n" + guide_block("admin backup", "docs/how-to/upgrade.md"))
         stack.restore()
         assert "hello" in stack.shell(". streams/client.env; clouduler stream read orders --token-file earlier/app.token").splitlines()
         stack.shell("echo later | (. streams/client.env; clouduler stream append orders --token-file earlier/app.token)")

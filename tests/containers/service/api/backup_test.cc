@@ -53,7 +53,7 @@ TEST_F(BackupApiTest, ACredentialIsSealedAndStaysWithItsHost) {
 
 TEST_F(BackupApiTest, WhatARemoteNeedsIsSaid) {
   make_key();
-  EXPECT_THAT(set("{}"), HasSubstr("400 the backup configuration requires a 'url'"));
+  EXPECT_THAT(set("{}"), HasSubstr("400 'url' is required"));
   EXPECT_THAT(set(R"({"url":"backup"})"), HasSubstr("use an absolute path"));
   EXPECT_THAT(set(R"({"url":"git@h:x"})"), HasSubstr("requires 'ssh_key'"));
   EXPECT_THAT(set(R"({"url":"git@h:x","ssh_key":"k"})"), HasSubstr("ssh-keyscan"));

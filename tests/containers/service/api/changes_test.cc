@@ -123,7 +123,7 @@ TEST_F(ContainerApiTest, AnInstanceIsMovedAsTheOperatorSawIt) {  // C04
   EXPECT_EQ(move("shop.web.1", R"({"to":"x"})"),
             "404 node 'x' does not exist; see `clouduler node ls`");
   EXPECT_EQ(move("shop.web.1", R"({"to":"b","leave_volumes":1})"),
-            "400 'leave_volumes' must be true or false");
+            "400 'leave_volumes' must be true or false, not 1");
   EXPECT_EQ(move("shop.web.2", R"({"to":"b"})"),
             "404 instance 'shop.web.2' does not exist; see `clouduler instance ls`");
   EXPECT_EQ(move("shop.web.1", R"({"to":"b"})"), "200 ");
@@ -197,10 +197,12 @@ TEST_F(ContainerApiTest, AComposeFileThatCannotBeRunIsRefusedWithItsLines) {
   };
   EXPECT_THAT(deploy(R"({"compose":"services:\n  web: {imagge: x}\n"})"),
               AllOf(HasSubstr("400 2:"), HasSubstr("imagge")));
-  EXPECT_THAT(deploy(R"({"compose":1})"),
-              HasSubstr("must be a string that contains the compose file"));
+  EXPECT_THAT(deploy(R"({"compose":1})"), HasSubstr("'compose' must be a string"));
   EXPECT_THAT(deploy(R"({"name":"other","compose":""})"), HasSubstr("'shop' in the URL"));
-  EXPECT_THAT(deploy(R"({"compose":"","files":{"a":"b"}})"), HasSubstr("'a' must be {\"base64\""));
+  EXPECT_THAT(deploy(R"({"compose":"","files":{"a":"b"}})"),
+              HasSubstr("'files.a' must be an object"));
+  EXPECT_THAT(deploy(R"({"compose":"","files":{"a":{"base64":"?"}}})"),
+              HasSubstr("'a' must be {\"base64\""));
   EXPECT_TRUE(service.world.state().stacks.empty());
 }
 

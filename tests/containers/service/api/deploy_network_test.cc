@@ -219,9 +219,11 @@ TEST_F(DeployNetworkTest, InvalidOverridesAreRejected) {
     body[field] = value;
     return refusal(HttpMethod::put, "/v1/stacks/shop", body.dump());
   };
-  EXPECT_EQ(error("cluster_network", "no"), "400 'cluster_network' must be true or false");
+  EXPECT_EQ(error("cluster_network", "no"),
+            "400 'cluster_network' must be true or false, not a string");
   EXPECT_THAT(error("ingress_ports", "80/tcp"), HasSubstr("must be a list"));
-  EXPECT_THAT(error("ingress_ports", ApiJson::array({80})), HasSubstr("must be a list"));
+  EXPECT_THAT(error("ingress_ports", ApiJson::array({80})),
+              HasSubstr("'ingress_ports[0]' must be a string"));
   EXPECT_THAT(error("ingress_ports", container::Words(1001, "80/tcp")), HasSubstr("at most 1000"));
   EXPECT_THAT(error("ingress_ports", ApiJson::array({"81/tcp"})), HasSubstr("lists \"81/tcp\""));
 }

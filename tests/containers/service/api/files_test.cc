@@ -59,7 +59,9 @@ TEST_F(ContainerApiTest, AFileThatIsNoneIsRefusedWithItsRule) {
   EXPECT_THAT(refusal(HttpMethod::post, "/v1/configs/a%2Fb", kHunter2),
               HasSubstr("400 invalid name 'a/b'"));
   EXPECT_THAT(refusal(HttpMethod::post, "/v1/configs/a", R"({"text": "a"})"),
-              HasSubstr("400 the body must be"));
+              HasSubstr("400 unknown field 'text'; the valid fields are base64"));
+  EXPECT_THAT(refusal(HttpMethod::post, "/v1/configs/a", R"({"base64": "?"})"),
+              HasSubstr("400 'base64' must be the file's content"));
   const std::string large(1'500'000, 'A');
   EXPECT_EQ(refusal(HttpMethod::post, "/v1/configs/a", R"({"base64": ")" + large + "\"}"),
             "400 config a is larger than the limit of 1 MiB");

@@ -93,7 +93,7 @@ TEST_F(NetworkApiTest, SettingsAreAcceptedAsStringsOrWithTheirTypes) {
 TEST_F(NetworkApiTest, InvalidSettingsChangeNothing) {
   const std::vector<std::pair<std::string, std::string>> cases{
       {R"({"enabled":"yes"})", "network.enabled 'yes' must be true or false"},
-      {R"({"enabled":true,"port_mode":"mesh"})", "must be ingress or host"},
+      {R"({"enabled":true,"port_mode":"mesh"})", "must be one of 'ingress', 'host'"},
       {R"({"range":"10.0.0.0"})", "must be an IPv4 range"},
       {R"({"range":"10.1.2.3/16"})", "use 10.1.0.0/16"},
       {R"({"range":"10.1.2.0/28"})", "prefix length from 8 to 24"},
@@ -102,10 +102,10 @@ TEST_F(NetworkApiTest, InvalidSettingsChangeNothing) {
       {R"({"subnet_prefix":28})", "network.subnet_prefix (28)"},
       {R"({"tunnel_port":65537})", "'65537' must be a port"},
       {R"({"mtu":0})", "'0' must be auto"},
-      {R"({"mtu":1400.5})", "'1400.5' must be auto"},
-      {R"({"mtu":[[1]]})", "must be a string, a number or a boolean"},
+      {R"({"mtu":1400.5})", "or a string, not 1400.5"},
+      {R"({"mtu":[[1]]})", "or a string, not a list"},
       {R"({"floating_ip":"0.0.0.0"})", "must be none, or"},
-      {R"({"floating_ip":null})", "must be none, or"},
+      {R"({"floating_ip":null})", "'floating_ip' must be a string, not null"},
       {R"({"floating_ip":"172.16.0.9"})", "directly connected"},
       {R"({"range":")" + std::string(65, '1') + R"("})", "longer than 64 characters"},
       {R"({"colour":"red"})", "unknown field 'colour'"}};

@@ -87,7 +87,8 @@ TEST_F(ContainerApiTest, AnInstanceIsDescribedWhereverItIs) {
       R"("why":null,"restarts":0,"exit_code":null,"seen_at":"2025-12-31T23:59:59.000Z",)"
       R"("stable":true,"start_failures":0,"unschedulable":false,"addresses":{},)"
       R"("image":"busybox","placed_at":null,"exited_server":false,"total_restarts":0,)"
-      R"("last_exit_code":null,"oom_killed":false,"stopped_by_user":false})");
+      R"("last_exit_code":null,"oom_killed":false,"stopped_by_user":false,)"
+      R"("verdict":{"state":"up","why":null}})");
   EXPECT_EQ(get("/v1/instances/shop.web.1")["node"], "b");
   EXPECT_EQ(get("/v1/instances?stack=other")["instances"].size(), 0u);
   EXPECT_EQ(get("/v1/stacks")["stacks"][0]["up"], 1);

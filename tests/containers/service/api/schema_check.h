@@ -4,7 +4,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "base/http/schema.h"
+#include "base/http/message_schema.h"
+#include "base/http/openapi.h"
 #include "base/http/target.h"
 #include "containers/service/api/api_routes.h"
 
@@ -14,11 +15,12 @@ namespace tests {
 /// validator, it rejects undeclared fields, so that the OpenAPI document stays complete.
 inline std::string find_mismatch(const nlohmann::ordered_json& value, nlohmann::ordered_json schema,
                                  const std::string& place) {
-  const auto& named = drivers::container_routes().api.schemas;
-  for (const http::NamedSchema& one : named) {
-    if (schema.value("$ref", "") != "#/components/schemas/" + std::string(one.name)) continue;
-    return find_mismatch(value, http::json_schema(one.schema, named).value(), place);
+  static const auto kDocument = http::openapi_document({&drivers::container_routes()}).value();
+  if (schema.contains("$ref")) {
+    const nlohmann::ordered_json::json_pointer path(schema["$ref"].get<std::string>().substr(1));
+    return find_mismatch(value, kDocument.at(path), place);
   }
+  if (schema.empty()) return "";
   if (schema.contains("anyOf")) {
     for (const auto& option : schema["anyOf"]) {
       if (find_mismatch(value, option, place).empty()) return "";
@@ -55,9 +57,9 @@ inline std::string schema_violation(const core::HttpRequest& request,
   const auto* route = table.match(request.method, http::split_target(request.target).path).route;
   const bool is_json = response.headers.value_of("Content-Type") == "application/json";
   if (response.status != 200 || !is_json || route->summary.empty()) return "";
+  http::NamedTypes named;
   return find_mismatch(nlohmann::ordered_json::parse(response.body.at(0).view()),
-                       http::json_schema(route->details.response, table.api.schemas).value(),
-                       request.target);
+                       http::schema_of(*route->details.response.type, named), request.target);
 }
 
 }  // namespace tests

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/core/encoding/codec.h"
 #include "sim/base/timers.h"
 #include "sim/containers/modules/exec_runner.h"
+#include "sim/containers/peers.h"
 #include "tests/containers/support/fake_container_service.h"
 
 namespace drivers::exec_host_test {
@@ -21,26 +21,30 @@ class ExecHostTest : public testing::Test {
  protected:
   ExecHostTest() {
     service.now.self = kHost;
+    service.world = tests::ContainerWorld(2);
+    service.world.upgrade();
     service.now.is_fenced = false;
     containers.resize(1);
     containers[0].id = "current";
     containers[0].run = run;
+    for (auto* peers : {&host_peers, &relay_peers}) peers->set_members({{kHost, ""}, {kRelay, ""}});
+    host.serve(requests);
     world.spawn(kHost, host.run());
   }
   ~ExecHostTest() override { world.kill(kHost); }
 
-  core::Result<std::string> request(const ExecMessage& message, core::NodeId from = kRelay) {
-    return world.run(kHost, host.receive(from, core::encoded(message)));
+  template <class Request>
+  core::Result<typename Request::Reply> request(Request message, core::NodeId from = kRelay) {
+    NodeRequests& sender = from == kRelay ? relay : requests;
+    return world.run(from, sender.call(kHost, std::move(message), seconds(20)));
   }
-  core::Result<std::string> try_open() {
+  core::Result<std::uint64_t> try_open() {
     return request(ExecOpen{run, {.command = {"sh"}, .has_stdin = true, .has_terminal = true}});
   }
-  std::uint64_t open() { return core::decoded<std::uint64_t>(try_open().value()).value(); }
-  ExecFrames read(std::uint64_t session) {
-    return core::decoded<ExecFrames>(request(ExecRead{session}).value()).value();
-  }
+  std::uint64_t open() { return try_open().value(); }
+  ExecFrames read(std::uint64_t session) { return request(ExecRead{session}).value(); }
   bool send(std::uint64_t session, Kind kind, const std::string& payload) {
-    return core::decoded<bool>(request(ExecSend{session, {kind, payload}}).value()).value();
+    return request(ExecSend{session, {kind, payload}}).value();
   }
   sim::FakeCommand& command() { return *runner.commands.back(); }
   void settle() {
@@ -52,6 +56,11 @@ class ExecHostTest : public testing::Test {
   sim::SimWorld world{1};
   sim::SimTimers timers{world};
   tests::FakeContainerService service{world.executor(kHost)};
+  sim::PeerNet net{timers, world.random()};
+  sim::SimPeers host_peers{net, kHost, world.executor(kHost)};
+  sim::SimPeers relay_peers{net, kRelay, world.executor(kRelay)};
+  NodeRequests requests{host_peers, kHost, [this] { return service.view(); }};
+  NodeRequests relay{relay_peers, kRelay, [this] { return service.view(); }};
   std::vector<container::Found> containers;
   std::vector<std::pair<std::string, bool>> attachments;
   sim::FakeExecRunner runner{world.executor(kHost)};
@@ -105,7 +114,7 @@ TEST_F(ExecHostTest, ASessionExpiresOnlyIfItsRelayStopsSending) {
     world.run_for(kExecIdleTimeout - seconds(1));
     EXPECT_TRUE(send(session, Kind::ping, ""));
   }
-  EXPECT_FALSE(request(ExecRead{session}, core::NodeId{3}));
+  EXPECT_FALSE(request(ExecRead{session}, kHost));
   EXPECT_FALSE(command().is_hung_up);
   world.run_for(kExecIdleTimeout + seconds(1));
   EXPECT_TRUE(command().is_hung_up);

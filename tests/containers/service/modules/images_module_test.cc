@@ -78,9 +78,9 @@ class ImagesModuleTest : public testing::Test {
     return world.run(NodeId{1}, std::move(task));
   }
   std::string begin(std::size_t size) {
-    return on_a(a.module->uploads().begin(kId, size)).value()["upload"].get<std::string>();
+    return on_a(a.module->uploads().begin(kId, size)).value().upload;
   }
-  core::Result<ApiJson> send(const std::string& archive) {
+  core::Result<api::DistributedImage> send(const std::string& archive) {
     const std::string upload = begin(archive.size());
     EXPECT_TRUE(on_a(a.module->uploads().write(upload, 0, archive)));
     return on_a(a.module->uploads().distribute(kId, upload));
@@ -101,7 +101,7 @@ class ImagesModuleTest : public testing::Test {
 
 TEST_F(ImagesModuleTest, AnUploadedImageIsCopiedInChunksFromAnyNodeThatHasIt) {
   const std::string archive = kId + std::string(1'000'000, 'x') + "end";
-  EXPECT_EQ(send(archive).value()["ready"], true);
+  EXPECT_TRUE(send(archive).value().ready);
   EXPECT_EQ(a.service.pulled.size(), 1U);
   EXPECT_TRUE(world.run(NodeId{2}, b.module->pull(kName, true)));
   net.set_isolated(NodeId{1}, true);
@@ -218,10 +218,9 @@ TEST_F(ImagesModuleTest, ACorruptRecordIsReportedAndNothingIsRemoved) {
 TEST_F(ImagesModuleTest, OnlyAVerifiedLoginIsStoredAndItsPasswordIsEncrypted) {
   RegistryLogins& logins = a.module->logins();
   a.images->valid_password = "hunter2";
-  EXPECT_FALSE(on_a(logins.login("docker.io", {{"username", "ann"}, {"password", "wrong"}})));
+  EXPECT_FALSE(on_a(logins.login("docker.io", {.username = "ann", .password = "wrong"})));
   EXPECT_TRUE(a.service.view()->logins.empty());
-  EXPECT_TRUE(
-      on_a(logins.login("Index.Docker.io", {{"username", "ann"}, {"password", "hunter2"}})));
+  EXPECT_TRUE(on_a(logins.login("Index.Docker.io", {.username = "ann", .password = "hunter2"})));
   EXPECT_THAT(a.service.view()->logins.at("docker.io").encrypted_password,
               testing::Not(HasSubstr("hunter2")));
   EXPECT_EQ(logins.credentials("docker.io").value().password, "hunter2");

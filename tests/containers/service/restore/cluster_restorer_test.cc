@@ -177,7 +177,11 @@ TEST_F(VolumeRestoreTest, WithoutSavedRowsAVolumeThatNoNodeHasIsMissing) {
   EXPECT_TRUE(is_stopped());
   const container::VolumeTable saved = backup_of(*service.view()).volumes;
   EXPECT_EQ(saved.rows.size(), 1u);
-  EXPECT_EQ(container::read_volumes_object(volumes_object(saved), "").value(), saved);
+  EXPECT_EQ(
+      container::read_saved_volumes(
+          core::read_request<api::SavedVolumes>(core::json_of(volumes_message(saved))).value(), "")
+          .value(),
+      saved);
 }
 
 TEST_F(VolumeRestoreTest, AVolumeOfUnknownOriginStopsTheStackInsteadOfTheRestore) {

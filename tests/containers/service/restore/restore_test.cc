@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/core/json/message_codec.h"
 #include "containers/service/restore/restore_plan.h"
 
 namespace drivers {
@@ -46,9 +47,10 @@ TEST(RestoreTest, WhatAStackUsesIsThereBeforeIt) {
 
 TEST(RestoreTest, AScaledStackIsRestoredWithItsReplicas) {
   container::Backup backup = some_backup();
-  EXPECT_FALSE(restore_steps(backup, {"job"})->back().body.contains("replicas"));
+  EXPECT_FALSE(core::json_of(restore_steps(backup, {"job"})->back().deploy).contains("replicas"));
   backup.stacks["job"].inputs->replicas = {{"a", 4}};
-  EXPECT_EQ(restore_steps(backup, {"job"})->back().body.at("replicas").dump(), R"({"a":4})");
+  EXPECT_EQ(core::json_of(restore_steps(backup, {"job"})->back().deploy).at("replicas").dump(),
+            R"({"a":4})");
 }
 
 TEST(RestoreTest, AStackWithASentImageGetsANoteWithTheRemedy) {
@@ -70,9 +72,9 @@ TEST(RestoreTest, AStackIsDeployedAsItWas) {
   const auto steps = restore_steps(some_backup(), {"web"});
   ASSERT_TRUE(steps);
   EXPECT_EQ(steps->back().target, "/v1/stacks/web");
-  EXPECT_EQ(steps->back().body["variables"].dump(),
+  EXPECT_EQ(core::json_of(steps->back().deploy)["variables"].dump(),
             R"({"CLOUDULER_VOLUMES":"","COMPOSE_PROJECT_NAME":"","TAG":"1"})");
-  EXPECT_EQ(steps->back().body["files"].dump(),
+  EXPECT_EQ(core::json_of(steps->back().deploy)["files"].dump(),
             R"({"run.sh":{"base64":"eA==","executable":true}})");
 }
 
@@ -91,16 +93,16 @@ TEST(RestoreTest, VolumeRecordsComeBeforeTheStacksAndStopsAreSent) {
   const auto steps = restore_steps(backup, {"web"});
   EXPECT_THAT(names_of(steps),
               ElementsAre("config motd", "secret db", "the record of volumes", "stack web"));
-  EXPECT_EQ(steps->back().body.at("stopped"), true);
-  EXPECT_EQ(steps->back().body.at("follows_sources"), true);
-  EXPECT_EQ(steps->back().body.at("compose_defaults"), true);
+  EXPECT_EQ(core::json_of(steps->back().deploy).at("stopped"), true);
+  EXPECT_EQ(core::json_of(steps->back().deploy).at("follows_sources"), true);
+  EXPECT_EQ(core::json_of(steps->back().deploy).at("compose_defaults"), true);
 
   const auto others = restore_steps(backup, {"job"});
   EXPECT_THAT(names_of(others), ElementsAre("stack job"));
-  EXPECT_FALSE(others->back().body.contains("stopped"));
-  EXPECT_EQ(others->back().body.at("stop_if_volumes_missing"), true);
-  EXPECT_EQ(others->back().body.at("follows_sources"), false);
-  EXPECT_EQ(others->back().body.at("compose_defaults"), false);
+  EXPECT_FALSE(core::json_of(others->back().deploy).contains("stopped"));
+  EXPECT_EQ(core::json_of(others->back().deploy).at("stop_if_volumes_missing"), true);
+  EXPECT_EQ(core::json_of(others->back().deploy).at("follows_sources"), false);
+  EXPECT_EQ(core::json_of(others->back().deploy).at("compose_defaults"), false);
 }
 
 /// Stack `app` joins the network of stack `proxy`, and no stack uses the standalone network.
@@ -140,7 +142,7 @@ TEST(RestoreTest, StacksThatJoinEachOthersNetworksAreRestored) {
 
 TEST(RestoreTest, AStackKeepsItsKindOfNetworkAndItsPortModes) {
   const auto body = [](const container::Backup& backup, const std::string& stack) {
-    return restore_steps(backup, {stack})->back().body;
+    return core::json_of(restore_steps(backup, {stack})->back().deploy);
   };
   EXPECT_EQ(body(some_backup(), "job")["cluster_network"], false);
   EXPECT_EQ(body(backup_with_shared_network(), "local")["cluster_network"], false);

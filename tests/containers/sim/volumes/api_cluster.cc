@@ -240,7 +240,7 @@ ports::Task<core::Result<ports::AdminResponse>> ApiCluster::exchange(ports::Admi
 }
 
 ApiCluster::Response ApiCluster::get(const std::string& target) {
-  return world_.run(kOperatorProcess, client_.get(target));
+  return world_.run(kOperatorProcess, client_.change(core::HttpMethod::get, target, nullptr));
 }
 
 ApiCluster::Response ApiCluster::change(core::HttpMethod method, const std::string& target,
@@ -269,7 +269,7 @@ core::Result<void> ApiCluster::restore(const core::FileTree& files) {
   TRY(backup, open_backup(std::move(backup), container::SecretBox(kSealingKey)));
   TRY(auto steps, drivers::restore_steps(backup, {}));
   for (const drivers::RestoreStep& step : steps)
-    note("RESTORE " + step.target + " " + step.body.dump());
+    note("RESTORE " + step.target + " " + step.body.dump() + core::json_of(step.deploy).dump());
   drivers::ClusterRestorer restorer(client_, skip_difference,
                                     [this](const std::string& line) { note(line); });
   auto done = world_.run(kOperatorProcess, restorer.compare(steps));

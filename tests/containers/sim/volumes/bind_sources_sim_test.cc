@@ -29,7 +29,7 @@ SimData version(int number) {
 
 Json uploaded(const container::Upload& upload) {
   return {{container::compose::tree_upload_name("data"),
-           drivers::file_json({.content = core::encoded(upload)})}};
+           core::json_of(drivers::deploy_file({.content = core::encoded(upload)}))}};
 }
 
 Json uploaded(const SimData& data) {
@@ -38,7 +38,7 @@ Json uploaded(const SimData& data) {
 
 Json streamed(const char* fingerprint) {
   return {{container::compose::streamed_upload_name("data"),
-           drivers::file_json({.content = fingerprint})}};
+           core::json_of(drivers::deploy_file({.content = fingerprint}))}};
 }
 
 /// A cluster with the stack `shop`, whose service `app` mounts `./data` writable.

@@ -102,7 +102,7 @@ ApiCluster::Response StackOperator::deploy(const std::string& stack, const Json&
     const std::string role = role_of(service.key());
     if (text.find("./" + role + ":") == std::string::npos) continue;
     body["files"][container::compose::tree_upload_name(role)] =
-        drivers::file_json({.content = core::encoded(upload)});
+        core::json_of(drivers::deploy_file({.content = core::encoded(upload)}));
   }
   return change_with_advice(core::HttpMethod::put, "/v1/stacks/" + stack, std::move(body));
 }
@@ -164,7 +164,7 @@ std::string StackOperator::settle() {
     follow_waiting_advice(problem);
   } while (!problem.empty() && find_failure().empty() && cluster.world().now() < deadline);
   const Json events = cluster.get("/v1/events?after=0&limit=1000").value_or(Json::object());
-  for (const Json& event : drivers::json_field::list(events, "events")) {
+  for (const Json& event : events.value("events", Json::array())) {
     if (event.at("what") != "volume-left-behind") continue;
     checker.add_left_behind_event(event.at("text").get<std::string>());
   }
@@ -172,13 +172,13 @@ std::string StackOperator::settle() {
   const Json volumes = cluster.get("/v1/volumes").value_or(Json::object());
   if (problem.empty() && find_failure().empty()) {
     unconfirmed_.clear();
-    for (const Json& row : drivers::json_field::list(volumes, "volumes")) {
+    for (const Json& row : volumes.value("volumes", Json::array())) {
       if (row.value("phase", "") == "missing") unconfirmed_.insert(row.value("name", ""));
     }
     cluster.note("the cluster is healthy");
     return "";
   }
-  for (const Json& row : drivers::json_field::list(volumes, "volumes")) cluster.note(row.dump());
+  for (const Json& row : volumes.value("volumes", Json::array())) cluster.note(row.dump());
   return find_failure().empty() ? "the cluster does not become healthy: " + problem
                                 : find_failure();
 }
@@ -186,7 +186,7 @@ std::string StackOperator::settle() {
 std::string StackOperator::lose_node(std::uint32_t node, std::uint64_t& moved_stacks) {
   std::set<std::string> survivors;
   const Json stacks = cluster.get("/v1/stacks").value_or(Json::object());
-  for (const Json& stack : drivers::json_field::list(stacks, "stacks")) {
+  for (const Json& stack : stacks.value("stacks", Json::array())) {
     const auto name = stack.at("name").get<std::string>();
     const Response survival = cluster.get("/v1/stacks/" + name + "/survival");
     if (!survival) return survival.error().context;
@@ -214,7 +214,7 @@ std::string StackOperator::lose_node(std::uint32_t node, std::uint64_t& moved_st
 ApiCluster::Json StackOperator::stack_states() {
   Json states = Json::object();
   const Json stacks = cluster.get("/v1/stacks").value_or(Json::object());
-  for (const Json& stack : drivers::json_field::list(stacks, "stacks")) {
+  for (const Json& stack : stacks.value("stacks", Json::array())) {
     states[stack.at("name").get<std::string>()] = {stack.at("stopped"), stack.at("up")};
   }
   return states;

@@ -194,7 +194,7 @@ class History {
   void move_volumes_away(std::uint32_t node, bool has_fault) {
     const std::string name = fmt::format("n{}", node);
     const Json held = cluster_.get("/v1/nodes/" + name + "/volumes").value_or(Json::object());
-    for (const Json& volume : drivers::json_field::list(held, "volumes")) {
+    for (const Json& volume : held.value("volumes", Json::array())) {
       const auto user = volume.at("instances").at(0).get<std::string>();
       if (!has_all_services(user.substr(0, user.find('.')))) continue;
       const auto job = operator_.move_and_wait({{"volume", volume.at("name")}, {"node", name}});

@@ -93,9 +93,10 @@ TEST_F(VolumeScriptTest, AVolumeThatMovesBackAfterARenameIsListedWithTheNewServi
   ASSERT_TRUE(cluster.post("/v1/volume-jobs", job));
   const auto is_misreported = [this] {
     const auto view = cluster.host(1).daemon()->view();
-    return std::ranges::any_of(drivers::volumes_json(*view, "shop"), [](const Json& volume) {
-      return volume.at("state") == "in-use" && volume.at("instance") != "shop.db-a.1";
-    });
+    return std::ranges::any_of(
+        drivers::listed_instance_volumes(*view, "shop"), [](const auto& volume) {
+          return volume.state == "in-use" && volume.instance != "shop.db-a.1";
+        });
   };
   EXPECT_FALSE(cluster.world().run_until(is_misreported, std::chrono::seconds(30)));
   EXPECT_EQ(cluster.get("/v1/instances/shop.db-a.1").value().at("node"), home);

@@ -68,6 +68,23 @@ def use_images(probe, node):
     probe.command("stack rm", "sent")
 
 
+def use_notifications(probe, node):
+    url = "http://127.0.0.1:8420/health"  # The node itself, which accepts any method there.
+    file = node.dir / "url"
+    file.write_text(url)
+    probe.call("PUT", "/v1/notifications/webhooks/{ops}", {"url": url})
+    probe.call("PUT", "/v1/notifications/heartbeat", {"url": url})
+    probe.call("POST", "/v1/notifications/webhooks/{ops}/test", {})
+    probe.read("/v1/notifications")
+    probe.command("notify add", "spare", "--url-file", file)
+    probe.command("notify heartbeat", "--url-file", file)
+    probe.command("notify ls")
+    probe.command("notify test", "spare")
+    probe.command("notify rm", "spare")
+    probe.call("DELETE", "/v1/notifications/webhooks/{ops}")
+    probe.call("DELETE", "/v1/notifications/heartbeat")
+
+
 def use_backup(probe, node):
     repository, key = node.dir / "backup.git", node.dir / "recovery-key"
     node.host.run("git", "init", "--bare", repository)
@@ -77,6 +94,7 @@ def use_backup(probe, node):
     wait_for("the backup", lambda: probe.call("POST", "/v1/backup/now", {})["state"] == "saved")
     probe.read("/v1/backup")
     probe.command("backup status")
+    probe.read("/v1/status")
     probe.command("restore", repository, "--recovery-key-file", key, "--dry-run")
     probe.metrics()
     probe.call("DELETE", "/v1/backup")
@@ -188,6 +206,7 @@ def container_entries(network, folder):
     probe.record("clouduler init --json", created)
     use_settings(probe, a)
     use_images(probe, a)
+    use_notifications(probe, a)
     use_stacks(probe, a)
     read_everything(probe)
     use_backup(probe, a)

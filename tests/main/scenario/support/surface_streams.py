@@ -57,6 +57,8 @@ def use_balance(probe, second):
 
 
 def use_backups(probe):
+    probe.read("/admin/status")  # It has a notice until the first backup.
+    probe.metrics()
     probe.command("admin backup", "--to", "backup")
     for name, *more in (["backups"], ["verify-backup"], ["repair"], ["restore", "--data-dir", "restored"], ["prune-backups", "--keep", 1]):
         probe.command(f"admin {name}", "--from", "backup", *more)

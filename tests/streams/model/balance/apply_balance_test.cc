@@ -77,7 +77,8 @@ TEST_F(ApplyBalanceTest, ADrainingNodeGetsStreamsOnlyIfNoOtherNodeCanTakeThem) {
   EXPECT_EQ(route_creation(view, life(2), nullptr).kind, RouteKind::here);
   EXPECT_EQ(run(PlaceStreams{life(2), life(1), orphans}).value, 2u);
   EXPECT_EQ(streams(2), 2u);
-  EXPECT_THAT(node_warnings(view), ElementsAre(HasSubstr("drain of node 2 is paused")));
+  EXPECT_THAT(texts_of(balance_problems(view)),
+              ElementsAre(HasSubstr("drain of node 2 is paused")));
 }
 
 TEST_F(ApplyBalanceTest, OnlyAFencedRecoveredAndEmptyNodeIsRemoved) {

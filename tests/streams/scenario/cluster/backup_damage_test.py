@@ -1,4 +1,4 @@
-"""Backups of damaged nodes, repairs, overlapping backups and timeouts. docs/how-to/streams-backup.md"""
+"""Backups of damaged nodes, repairs, overlapping backups and timeouts. docs/how-to/backup.md"""
 import os
 
 import pytest

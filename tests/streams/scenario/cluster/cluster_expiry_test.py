@@ -1,4 +1,4 @@
-"""What the death of a node does to the TTL of its streams, in real time: the least slack is a minute (docs/internals/decisions/0013)."""
+"""What the death of a node does to the TTL of its streams, in real time: the least slack is a minute (docs/internals/wall-clock.md)."""
 import time
 
 import pytest

@@ -1,4 +1,4 @@
-"""Online backup and restore with real nodes, PostgreSQL and S3. docs/how-to/streams-backup.md"""
+"""Online backup and restore with real nodes, PostgreSQL and S3. docs/how-to/backup.md"""
 import json
 import os
 import signal

@@ -11,7 +11,15 @@ from runbook import Runbook, commands_by_heading
 from s3_server import ENV, S3Server
 from supervisor import supervise  # noqa: F401
 
-SECTIONS = commands_by_heading("docs/how-to/streams-backup.md") | commands_by_heading("docs/how-to/streams-disaster-recovery.md")
+
+def stream_sections(page):
+    """The sections with commands for streams, on a page that also covers containers."""
+    return {heading: steps for heading, steps in commands_by_heading(page).items()
+            if any("clouduler admin" in step.commands for step in steps)}
+
+
+SECTIONS = stream_sections("docs/how-to/backup.md") | commands_by_heading("docs/how-to/streams-disaster-recovery.md")
+SECTIONS["Back up before finalizing"] = commands_by_heading("docs/how-to/upgrade.md")["Back up before finalizing"]
 COVERED = set()
 
 
@@ -83,7 +91,7 @@ def test_every_section_with_commands_has_a_test():
     assert set(SECTIONS) == COVERED
 
 
-@follows("Make a backup", "List, verify and prune backups", "Single node")
+@follows("Back up the streams", "Verify and prune stream backups", "Restore a single node")
 def test_a_single_node_is_backed_up_and_restored(site, book):
     node = site.start_single()
     assert create(node, "orders", data="saved") == 201
@@ -99,7 +107,7 @@ def test_a_single_node_is_backed_up_and_restored(site, book):
     assert text_of(node.start(), "orders") == "saved"
 
 
-@follows("Restore a cluster", "A machine is lost")
+@follows("Restore a stream cluster", "A machine is lost")
 def test_a_restored_cluster_survives_the_loss_of_a_machine(site, book):
     source = site.start_single()
     names = [f"orders{number}" for number in range(6)]
@@ -118,7 +126,7 @@ def test_a_restored_cluster_survives_the_loss_of_a_machine(site, book):
     assert [text_of(first, name) for name in names] == names
 
 
-@follows("Copy the files of a stopped node")
+@follows("Back up before finalizing")
 def test_copies_of_stopped_nodes_can_be_loaded(site, book):
     single, (member,) = site.start_single(), site.start(1)
     for node in (single, member):
@@ -134,14 +142,14 @@ def test_copies_of_stopped_nodes_can_be_loaded(site, book):
     assert text_of(site.start(1, database="restored", bucket="restored")[0], "orders") == "saved"
 
 
-@follows("Make a backup", "Repair data objects", "Objects are missing or corrupt")
+@follows("Back up the streams", "Objects are missing or corrupt")
 def test_objects_are_repaired_or_abandoned(site, book):
     node, = site.start(1)
     assert create(node, "orders") == 201
     saved = site.upload(node, "first")
     book.next("admin backup")
     site.lose(saved)
-    book.next("admin repair")
+    book.run("clouduler admin repair --from /mnt/backups/streams")
     assert text_of(node.restart(), "orders") == "first"
     unsaved = site.upload(node, "second")
     site.upload(node, "third")

@@ -102,6 +102,16 @@ def test_a_mistaken_command_changes_nothing(node, words, named):
     assert retention(node)["revision"] == 0
 
 
+def test_the_routes_refuse_malformed_requests(node):
+    bodies = {"default": [{}, {"topics": True, "prefix": "a"}, {"topics": True, "max_age_ms": None}, {"topics": True, "max_age_ms": 5},
+                          {"prefix": "a" * 5000, "max_bytes": 1}],
+              "stream": [{}, {"stream": "a", "max_bytes": 0}, {"stream": "a", "max_bytes": 1, "dry_run": None}],
+              "apply": [{"prefix": None, "revision": 0}, {"from": None}, {"from": 2 ** 63}, {"stream": "a"}]}
+    for route, refused in bodies.items():
+        for body in refused:
+            assert requests.post(f"{node.admin_url}/admin/retention/{route}", json=body, timeout=60).status_code == 400, body
+
+
 def test_the_output_names_no_limit_and_no_change_that_does_not_exist(node):
     def output(*words):
         return run("admin", "retention", *words, "--admin-endpoint", node.admin_url).stdout

@@ -157,7 +157,7 @@ def test_an_upgraded_cluster_goes_around_damage_and_abandons_only_after_finalizi
 def test_the_route_refuses_malformed_requests(node):
     url = f"{node.admin_url}/admin/abandon-objects"
     assert requests.get(url, timeout=60).status_code == 405
-    for body in ({"accept_loss": "yes"}, {"from": -1}, {"other": 1}, [1]):
+    for body in ({"accept_loss": "yes"}, {"from": -1}, {"from": None}, {"other": 1}, [1]):
         assert requests.post(url, json=body, timeout=60).status_code == 400
 
 

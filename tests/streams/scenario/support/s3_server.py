@@ -18,31 +18,31 @@ ENV = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "secret", "AWS_CONF
 class S3Server:
     """Starts at once; stop() and start() again keep port and objects."""
 
-    def __init__(self, dir):
+    def __init__(self, dir, host="127.0.0.1"):
         if not PROGRAM.exists():
             pytest.fail(f"there is no S3 server {PROGRAM} to test with: run ./dev tools")
         self.dir = pathlib.Path(dir)
-        self.port = free_port()
+        self.host, self.port = host, free_port()
         self.process = None
         (self.dir / "buckets").mkdir(parents=True)
         self.start()
 
     @property
     def endpoint(self):
-        return f"http://127.0.0.1:{self.port}"
+        return f"http://{self.host}:{self.port}"
 
     def start(self):
         with (self.dir / "server.log").open("ab") as log:
             self.process = subprocess.Popen(
                 [PROGRAM, "--access", ENV["AWS_ACCESS_KEY_ID"], "--secret", ENV["AWS_SECRET_ACCESS_KEY"],
-                 "--port", f"127.0.0.1:{self.port}", "--keep-alive", "--quiet",
+                 "--port", f"{self.host}:{self.port}", "--keep-alive", "--quiet",
                  "--access-log", self.dir / "access.log", "posix", self.dir / "buckets"],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=_end_with_parent)
         wait_for(f"{self.endpoint} to listen", self._listens)
 
     def _listens(self):
         with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", self.port)) == 0
+            return probe.connect_ex((self.host, self.port)) == 0
 
     def stop(self):
         """At once, in the middle of whatever it does."""

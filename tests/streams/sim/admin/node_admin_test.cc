@@ -20,7 +20,7 @@ TEST_F(NodeAdminTest, AFencedNodeIsCalledSoByItselfAndByTheOthers) {
   start(kSecond);
   drivers::NodeAdmin of_first = admin(kFirst);
   EXPECT_TRUE(of_first.readiness().ready);
-  std::optional<drivers::Readiness> last;
+  std::optional<admin::NodeReadiness> last;
   node(kFirst).on_give_up = [&](const core::Error&) { last = of_first.readiness(); };
   node(kFirst).restart_pause = seconds(900);
 
@@ -31,7 +31,7 @@ TEST_F(NodeAdminTest, AFencedNodeIsCalledSoByItselfAndByTheOthers) {
   EXPECT_FALSE(last->ready);
   EXPECT_EQ(last->reason, "the node was fenced");
   drivers::NodeAdmin of_second = admin(kSecond);
-  const std::vector<drivers::NodeFacts> nodes = world.run(kSecond, of_second.nodes());
+  const std::vector<admin::StreamNode> nodes = world.run(kSecond, of_second.nodes()).nodes;
   ASSERT_EQ(nodes.size(), 2u);
   EXPECT_TRUE(nodes[0].fenced);
   EXPECT_FALSE(nodes[1].fenced);
@@ -49,12 +49,13 @@ TEST_F(NodeAdminTest, TopicsAreListedAPageAtATimeWhateverLiesBetweenThem) {
   durable::ListQuery wanted;
   wanted.limit = 2;
   for (;;) {
-    const std::vector<drivers::TopicFacts> page = world.run(kFirst, asked.topics(wanted));
-    for (const drivers::TopicFacts& one : page) {
+    const admin::TopicPage page = world.run(kFirst, asked.topics(wanted));
+    for (const admin::ListedTopic& one : page.topics) {
       found += fmt::format("{} {} {}, ", one.name, one.partitions, one.records);
     }
-    if (page.size() < wanted.limit) break;
-    wanted.start_after = page.back().first;
+    ASSERT_EQ(page.next_start_after.has_value(), page.topics.size() == wanted.limit);
+    if (!page.next_start_after) break;
+    wanted.start_after = *page.next_start_after;
   }
   EXPECT_EQ(found, "a-b 1 0, a 3 1, b 1 0, e 1 0, ");
 }
@@ -83,7 +84,7 @@ TEST_F(NodeAdminTest, WhatWasGivenUpWithALogIsListedByEveryNodeAndAfterAStart) {
   for (const core::NodeId id : {kSecond, kThird}) {
     start(id);
     drivers::NodeAdmin asked = admin(id);
-    const drivers::ClusterFacts facts = world.run(id, asked.cluster());
+    const admin::ClusterStatus facts = world.run(id, asked.cluster());
     ASSERT_EQ(facts.damage.size(), 1u);
     EXPECT_NE(facts.damage.front().find("stream /a: any acknowledged records from record 0 on"),
               std::string::npos)
@@ -107,7 +108,7 @@ TEST_F(NodeAdminTest, ATransferPinsTheStreamUnlessTheOperatorDeclines) {
   drivers::NodeAdmin asked = admin(kFirst);
   ASSERT_TRUE(world.run(kFirst, asked.transfer("a", kSecond, true)));
   ASSERT_TRUE(world.run_until([&] { return owner(kFirst, "a") == kSecond; }, seconds(10)));
-  EXPECT_EQ(asked.stream("a")->pinned_to, kSecond);
+  EXPECT_EQ(asked.stream("a")->pinned_to.value(), raw(kSecond));
   ASSERT_TRUE(world.run(kFirst, asked.transfer("a", kFirst, false)));
   ASSERT_TRUE(world.run_until([&] { return owner(kFirst, "a") == kFirst; }, seconds(10)));
   EXPECT_FALSE(asked.stream("a")->pinned_to);
@@ -124,21 +125,21 @@ TEST_F(NodeAdminTest, ChangesOfUnknownStreamsAndNodesAreRefused) {
     EXPECT_EQ(done.error().code, core::Errc::not_found);
   }
   ASSERT_TRUE(world.run(kFirst, asked.set_slots(kFirst, 4)));
-  EXPECT_EQ(world.run(kFirst, asked.nodes()).at(0).slots, 4u);
+  EXPECT_EQ(world.run(kFirst, asked.nodes()).nodes.at(0).slots, 4u);
 }
 
 TEST_F(NodeAdminTest, NoFsckBeginsDuringAnotherOrDuringShutdown) {
   start(kFirst);
-  drivers::FsckFacts fsck;
+  admin::StorageCheck fsck;
   int begun = 0;
   drivers::NodeAdminOptions hooks;
   hooks.begin_fsck = [&] { ++begun; };
   hooks.fsck = [&] { return fsck; };
   drivers::NodeAdmin asked(*node(kFirst).node(), hooks);
   asked.begin_fsck();
-  fsck.is_running = true;
+  fsck.running = true;
   asked.begin_fsck();
-  fsck.is_running = false;
+  fsck.running = false;
   asked.set_stopping();
   asked.begin_fsck();
   EXPECT_EQ(begun, 1);

@@ -25,7 +25,7 @@ ports::Task<core::Result<bool>> store_result(ports::Task<core::Result<T>> task,
 /// Returns no parts while the cut is not ready.
 ports::Task<core::Result<std::vector<std::string>>> snapshot_of(Coordinator& coordinator,
                                                                 core::Index backup) {
-  CO_TRY(const drivers::BackupStatus status, coordinator.renew(backup));
+  CO_TRY(const admin::BackupStatus status, coordinator.renew(backup));
   std::vector<std::string> parts;
   for (std::uint64_t i = 0; status.contents && i < status.contents->snapshot_parts; ++i) {
     CO_TRY(const core::Bytes part, coordinator.snapshot_part(backup, i));
@@ -35,7 +35,7 @@ ports::Task<core::Result<std::vector<std::string>>> snapshot_of(Coordinator& coo
 }
 
 ports::Task<core::Result<bool>> complete_backup(Coordinator& coordinator, core::Index backup) {
-  const drivers::StoredBackup stored{std::to_string(raw(backup)), 1};
+  const admin::StoredBackup stored{std::to_string(raw(backup)), 1};
   CO_TRY_VOID(co_await coordinator.end(backup, stored));
   co_return true;
 }
@@ -113,11 +113,11 @@ ports::Task<core::Result<T>> BackupClient::call(StreamNode& node, Request<T> req
 }
 
 ports::Task<core::Result<core::Index>> BackupClient::begin(StreamNode& node, std::string location) {
-  const Request<drivers::BackupStatus> request = [location](Coordinator& coordinator) {
-    return coordinator.begin(location, {.run = 1});
+  const Request<admin::BackupStatus> request = [location](Coordinator& coordinator) {
+    return coordinator.begin({.location = location, .run = 1});
   };
-  CO_TRY(const drivers::BackupStatus status, co_await call(node, request));
-  co_return status.backup;
+  CO_TRY(const admin::BackupStatus status, co_await call(node, request));
+  co_return core::Index{status.backup};
 }
 
 ports::Task<core::Result<PulledBackup>> BackupClient::pull_view(StreamNode& node,

@@ -131,11 +131,12 @@ TEST_F(KafkaTest, OperatorsSeeWhereAGroupIsAndWhereItsPartitionsEnd) {
   auto standings = world.run(kNode, groups->admin.standings(10));
   ASSERT_TRUE(standings) << standings.error().context;
   ASSERT_EQ(standings->size(), 1u);
-  const drivers::GroupStanding& group = standings->front();
+  const admin::ConsumerGroup& group = standings->front();
   EXPECT_EQ(group.name + " " + group.state, "g Empty");
   ASSERT_EQ(group.positions.size(), 1u);
   EXPECT_EQ(group.positions.front().committed, 2u);
   EXPECT_EQ(group.positions.front().end, 5u);
+  EXPECT_EQ(group.positions.front().lag, 3u);
 
   EXPECT_TRUE(world.run(kNode, groups->admin.standings(0))->front().positions.empty());
   remove("t");

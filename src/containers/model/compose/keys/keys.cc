@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "containers/model/compose/syntax/nearest.h"
+#include "base/core/nearest.h"
 
 namespace container::compose {
 
@@ -41,7 +41,7 @@ bool read_leniently(const Place& place, const std::function<void()>& read) {
 
 void refuse_unknown(const Place& value, const std::vector<std::string_view>& known) {
   if (value.reading().has_said_enough(Severity::error)) return;
-  const std::string_view meant = nearest(value.key(), known);
+  const std::string_view meant = core::nearest(value.key(), known);
   value.say_of_key(Severity::error, meant.empty()
                                         ? "unknown key"
                                         : fmt::format("unknown key; did you mean `{}`?", meant));

@@ -8,9 +8,7 @@
 #include "containers/model/compose/limits.h"
 
 namespace container::compose {
-namespace {
 
-/// Bytes of the character at the front; 0: these are not UTF-8.
 std::size_t character_size(std::string_view text) {
   const auto byte = [&](std::size_t at) { return static_cast<std::uint8_t>(text[at]); };
   const std::uint8_t first = byte(0);
@@ -26,6 +24,8 @@ std::size_t character_size(std::string_view text) {
                       (first == 0xF0 && second < 0x90) || (first == 0xF4 && second > 0x8F);
   return is_odd ? 0 : size;
 }
+
+namespace {
 
 bool is_control(char c) {
   const auto byte = static_cast<std::uint8_t>(c);

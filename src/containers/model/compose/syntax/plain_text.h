@@ -9,6 +9,9 @@
 
 namespace container::compose {
 
+/// The length in bytes of the first character of a non-empty text, or 0 if it is not valid UTF-8.
+std::size_t character_size(std::string_view text);
+
 /// The text of a file with one kind of line end and without a byte order mark. Refused: too long,
 /// not UTF-8, or with characters that no text has.
 tl::expected<std::string, Message> plain_text(std::string_view text);

@@ -6,7 +6,6 @@
 
 #include "containers/model/compose/paths.h"
 #include "containers/model/state/features.h"
-#include "containers/service/api/asked.h"
 
 namespace drivers {
 namespace {
@@ -32,15 +31,16 @@ void ignore_dependency_restarts(container::StackSpec& spec, std::vector<std::str
 struct ModeChoice {
   const char* field = nullptr;  // Of the request, and of the file's `x-clouduler`.
   cluster::Feature feature;
+  std::optional<bool> requested;
   std::optional<bool> in_file;
   std::optional<bool> deployed = {};  // None: the stack is new.
 };
 
-core::Result<bool> choose_mode(const container::State& state, const ApiJson& asked,
-                               const ModeChoice& mode, std::vector<std::string>& warnings) {
+core::Result<bool> choose_mode(const container::State& state, const ModeChoice& mode,
+                               std::vector<std::string>& warnings) {
   const bool is_supported = state.cluster.supports(mode.feature);
   const bool fallback = is_supported && mode.in_file.value_or(mode.deployed.value_or(true));
-  TRY(const bool has, flag_in(asked, mode.field, fallback));
+  const bool has = mode.requested.value_or(fallback);
   if (has) TRY_VOID(state.cluster.require(mode.feature));
   if (mode.in_file.value_or(has) != has) {
     // Earlier releases ignored the key, so a file that has it must stay deployable.
@@ -55,15 +55,16 @@ core::Result<bool> choose_mode(const container::State& state, const ApiJson& ask
 }  // namespace
 
 core::Result<void> choose_compose_defaults(const container::State& state, const std::string& stack,
-                                           const ApiJson& asked,
+                                           const api::Deploy& asked,
                                            container::compose::ParsedStack& parsed,
                                            std::vector<std::string>& warnings) {
   const auto row = state.stacks.find(stack);
   ModeChoice mode{.field = "compose_defaults",
                   .feature = container::feature::kComposeParity.named("`compose_defaults`"),
+                  .requested = asked.compose_defaults,
                   .in_file = parsed.compose_defaults};
   if (row != state.stacks.end()) mode.deployed = row->second.spec.has_compose_defaults;
-  TRY(const bool has, choose_mode(state, asked, mode, warnings));
+  TRY(const bool has, choose_mode(state, mode, warnings));
   if (has != mode.deployed.value_or(has)) warnings.push_back(defaults_change_note(stack, has));
   parsed.spec.has_compose_defaults = has;
   parsed.spec.is_swarm = has && parsed.is_swarm;
@@ -72,15 +73,17 @@ core::Result<void> choose_compose_defaults(const container::State& state, const 
 }
 
 core::Result<void> choose_failover_defaults(const container::State& state, const std::string& stack,
-                                            const ApiJson& asked, const std::string& volume_folder,
+                                            const api::Deploy& asked,
+                                            const std::string& volume_folder,
                                             container::compose::ParsedStack& parsed,
                                             std::vector<std::string>& warnings) {
   const auto row = state.stacks.find(stack);
   ModeChoice mode{.field = "failover_defaults",
                   .feature = container::feature::kFailoverGroups.named("`failover_defaults`"),
+                  .requested = asked.failover_defaults,
                   .in_file = parsed.failover_defaults};
   if (row != state.stacks.end()) mode.deployed = row->second.spec.has_failover_defaults();
-  TRY(const bool has, choose_mode(state, asked, mode, warnings));
+  TRY(const bool has, choose_mode(state, mode, warnings));
   if (has != mode.deployed.value_or(has)) {
     warnings.push_back(fmt::format(
         "note: this deploy turns the failover defaults {} for stack {}{}", has ? "on" : "off",

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "containers/model/api/deploys.h"
 #include "containers/model/compose/compose.h"
 #include "containers/model/state/state.h"
-#include "containers/service/api/json/view_json.h"
 
 namespace drivers {
 
@@ -15,7 +15,7 @@ namespace drivers {
 /// precedence over the file's. Without either, a deployed stack keeps its value, and a new stack
 /// has the defaults if the format level allows them.
 core::Result<void> choose_compose_defaults(const container::State& state, const std::string& stack,
-                                           const ApiJson& asked,
+                                           const api::Deploy& asked,
                                            container::compose::ParsedStack& parsed,
                                            std::vector<std::string>& warnings);
 
@@ -23,7 +23,8 @@ core::Result<void> choose_compose_defaults(const container::State& state, const 
 /// into StackSpec::resolved. Call it after choose_compose_defaults(). `volume_folder` is DRIVE/PATH
 /// of the stack's named volumes, or empty.
 core::Result<void> choose_failover_defaults(const container::State& state, const std::string& stack,
-                                            const ApiJson& asked, const std::string& volume_folder,
+                                            const api::Deploy& asked,
+                                            const std::string& volume_folder,
                                             container::compose::ParsedStack& parsed,
                                             std::vector<std::string>& warnings);
 

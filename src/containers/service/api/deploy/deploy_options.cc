@@ -7,26 +7,22 @@
 
 #include "containers/model/compose/limits.h"
 #include "containers/model/rollout/rollout.h"
-#include "containers/service/api/asked.h"
 
 namespace drivers {
 
-core::Result<void> set_requested_replicas(const ApiJson& asked, container::StackSpec& spec,
+core::Result<void> set_requested_replicas(const std::map<std::string, std::uint32_t>& counts,
+                                          container::StackSpec& spec,
                                           container::StackInputs& inputs) {
-  const ApiJson given = asked.value("replicas", ApiJson::object());
-  if (!given.is_object()) return core::fail(core::Errc::invalid, "'replicas' must be an object");
-  for (const auto& [name, count] : given.items()) {
+  for (const auto& [name, replicas] : counts) {
     const auto service = spec.services.find(name);
     if (service == spec.services.end() || service->second.is_global ||
-        !count.is_number_unsigned() ||
-        count.get<std::uint64_t>() > container::compose::kMaxReplicas) {
+        replicas > container::compose::kMaxReplicas) {
       return core::fail(
           core::Errc::invalid,
           fmt::format("invalid entry {} in 'replicas': map a replicated service of "
                       "the stack to a number from 0 to {}",
                       container::compose::shown(name), container::compose::kMaxReplicas));
     }
-    const auto replicas = count.get<std::uint32_t>();
     if (replicas > 1 && !service->second.container_name.empty()) {
       return core::fail(core::Errc::invalid,
                         fmt::format("{} replicas of service {} cannot share one container name: "
@@ -39,17 +35,13 @@ core::Result<void> set_requested_replicas(const ApiJson& asked, container::Stack
   return {};
 }
 
-core::Result<void> set_restored_state(const container::State& state, const ApiJson& asked,
+core::Result<void> set_restored_state(const container::State& state, const api::Deploy& asked,
                                       container::DeployStack& command) {
-  TRY(const bool follows_sources, flag_in(asked, "follows_sources", true));
-  command.ignores_sources =
-      !follows_sources && state.cluster.supports(container::feature::kVolumeRows);
-  if (!asked.contains("stopped_services")) return {};
-  if (!is_text_list(asked.at("stopped_services"))) {
-    return core::fail(core::Errc::invalid, "'stopped_services' must be a list of service names");
-  }
+  command.ignores_sources = !asked.follows_sources.value_or(true) &&
+                            state.cluster.supports(container::feature::kVolumeRows);
+  if (!asked.stopped_services) return {};
   TRY_VOID(state.cluster.require(container::feature::kVolumeRows.named("a stopped service")));
-  const auto names = asked.at("stopped_services").get<std::set<std::string>>();
+  const std::set<std::string> names(asked.stopped_services->begin(), asked.stopped_services->end());
   for (const std::string& name : names) {
     if (command.spec.services.contains(name)) continue;
     return core::fail(core::Errc::invalid,

@@ -12,7 +12,6 @@
 #include "base/core/encoding/number.h"
 #include "containers/model/compose/keys/relative_binds.h"
 #include "containers/model/compose/project/project_paths.h"
-#include "containers/service/api/asked.h"
 
 namespace drivers {
 namespace {
@@ -67,32 +66,21 @@ bool replace_checkout(std::string& base64, const std::string& deployed, bool is_
   return true;
 }
 
-/// Null if the request lacks the file, or if the file is malformed.
-std::string* find_sent_base64(ApiJson& body, const std::string& name) {
-  ApiJson* at = &body;
-  for (const std::string& key : {std::string("files"), name, std::string("base64")}) {
-    if (!at->contains(key)) return nullptr;
-    at = &(*at)[key];
-  }
-  return at->get_ptr<std::string*>();
-}
-
 }  // namespace
 
-ports::Task<core::Result<container::Words>> keep_deployed_owners(ApiCall& call) {
-  CO_TRY(const auto owner_text, text_in(call.body, "project_owner"));
-  if (!owner_text) co_return container::Words();
-  CO_TRY(const ProjectOwner owner, parse_project_owner(*owner_text));
-  CO_TRY(const auto named, text_in(call.body, "name"));
+ports::Task<core::Result<container::Words>> keep_deployed_owners(const ApiCall& call,
+                                                                 api::Deploy& asked) {
+  if (!asked.project_owner) co_return container::Words();
+  CO_TRY(const ProjectOwner owner, parse_project_owner(*asked.project_owner));
   const container::StatePtr view = call.service.view();
-  const auto row = view->stacks.find(named.value_or(call.name));
+  const auto row = view->stacks.find(asked.name.value_or(call.name));
   if (row == view->stacks.end() || !row->second.inputs) co_return container::Words();
   std::set<std::string> kept;
   for (const auto& entry : row->second.inputs->files) {
     const auto source = container::compose::read_upload_name(entry.first);
     if (!source.is_tree && !source.is_mode && !source.is_config_mode) continue;
-    std::string* sent = find_sent_base64(call.body, entry.first);
-    if (sent == nullptr) continue;
+    const auto sent = asked.files.find(entry.first);
+    if (sent == asked.files.end()) continue;
     const container::StackFile& file = entry.second;
     core::Result<std::string> deployed = file.content;
     if (!file.stored.empty()) deployed = co_await call.service.read_upload(file.stored);
@@ -101,7 +89,9 @@ ports::Task<core::Result<container::Words>> keep_deployed_owners(ApiCall& call) 
           call.options.secrets.open(container::place_of_file(row->first, entry.first), *deployed);
     }
     if (!deployed) continue;  // A deploy is the remedy for a lost upload.
-    const auto replace = [&] { return replace_checkout(*sent, *deployed, source.is_tree, owner); };
+    const auto replace = [&] {
+      return replace_checkout(sent->second.base64, *deployed, source.is_tree, owner);
+    };
     const bool is_kept = co_await call.compute(replace);
     if (is_kept) kept.insert(container::compose::source_text(source.path));
   }
@@ -109,7 +99,7 @@ ports::Task<core::Result<container::Words>> keep_deployed_owners(ApiCall& call) 
   co_return container::Words(
       1, fmt::format("warning: the stack keeps the deployed owners of {}; to give those files to "
                      "{}, who owns them in this project, pass --update-owners",
-                     fmt::join(kept, ", "), *owner_text));
+                     fmt::join(kept, ", "), *asked.project_owner));
 }
 
 }  // namespace drivers

@@ -19,45 +19,22 @@ using container::compose::NearbyFile;
 using core::Errc;
 using core::fail;
 
-core::Result<bool> deploy_flag_in(const ApiJson& asked, const char* name) {
-  const ApiJson given = asked.value(name, ApiJson(false));
-  if (given.is_boolean()) return given.get<bool>();
-  return fail(Errc::invalid, fmt::format("'{}' must be true or false", name));
-}
-
-core::Result<void> add_request_variables(const ApiJson& asked, bool may_unset,
-                                         container::Texts& variables) {
-  const ApiJson given = asked.value("variables", ApiJson::object());
-  if (!given.is_object()) {
-    return fail(Errc::invalid, "'variables' must be an object with string values");
-  }
-  for (const auto& [name, value] : given.items()) {
-    if (may_unset && value.is_null()) {
-      variables.erase(name);
-      continue;
-    }
-    if (!value.is_string()) {
+core::Result<void> add_request_inputs(const api::Deploy& asked, PlainInputs& inputs) {
+  for (const auto& [name, value] : asked.variables) {
+    if (value) {
+      inputs.variables[name] = *value;
+    } else if (asked.keep_inputs) {
+      inputs.variables.erase(name);
+    } else {
       return fail(Errc::invalid, fmt::format("the variable '{}' must be a string", name));
     }
-    variables[name] = value.get<std::string>();
   }
-  return {};
-}
-
-core::Result<void> add_request_files(const ApiJson& asked,
-                                     std::map<std::string, NearbyFile>& files) {
-  const auto given = asked.find("files");
-  if (given == asked.end()) return {};
-  if (!given->is_object()) return fail(Errc::invalid, "'files' must be an object");
-  for (const auto& [path, file] : given->items()) {
-    const bool is_sound = file.is_object() && file.contains("base64") && file["base64"].is_string();
-    auto content = is_sound ? core::decode_base64(file["base64"].get_ref<const std::string&>())
-                            : std::optional<std::string>();
+  for (const auto& [path, file] : asked.files) {
+    auto content = core::decode_base64(file.base64);
     if (!content) {
       return fail(Errc::invalid, fmt::format("the file '{}' must be {{\"base64\": ...}}", path));
     }
-    const ApiJson executable = file.value("executable", ApiJson(false));
-    files[path] = {.content = std::move(*content), .is_executable = executable == true};
+    inputs.files[path] = {.content = std::move(*content), .is_executable = file.executable};
   }
   return {};
 }
@@ -139,21 +116,18 @@ void restrict_file_modes(const container::State& state, const std::string& stack
 }  // namespace
 
 core::Result<RequestInputs> read_request_inputs(const container::State& state,
-                                                const std::string& stack, const ApiJson& asked,
+                                                const std::string& stack, const api::Deploy& asked,
                                                 const container::SecretBox& secrets) {
   RequestInputs inputs;
   const auto row = state.stacks.find(stack);
   const bool exists = row != state.stacks.end();
-  TRY(const bool is_default_merge, deploy_flag_in(asked, "merged_by_default"));
-  if (is_default_merge && exists) TRY_VOID(check_default_merge(stack, row->second));
-  TRY(const bool keeps, deploy_flag_in(asked, "keep_inputs"));
-  if (keeps && exists) {
+  if (asked.merged_by_default && exists) TRY_VOID(check_default_merge(stack, row->second));
+  if (asked.keep_inputs && exists) {
     TRY(inputs.plain, stored_inputs(stack, row->second, secrets));
     inputs.kept = inputs.plain;
   }
   container::Texts& variables = inputs.plain.variables;
-  TRY_VOID(add_request_variables(asked, keeps, variables));
-  TRY_VOID(add_request_files(asked, inputs.plain.files));
+  TRY_VOID(add_request_inputs(asked, inputs.plain));
   TRY_VOID(check_paths(inputs.plain.files));
   restrict_file_modes(state, stack, inputs);
   for (const auto& [name, file] : inputs.plain.files) {

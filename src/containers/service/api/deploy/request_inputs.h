@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "containers/model/api/deploys.h"
 #include "containers/service/api/deploy/stored_inputs.h"
-#include "containers/service/api/json/view_json.h"
 
 namespace drivers {
 
@@ -20,7 +20,7 @@ struct RequestInputs {
 /// Reads `variables`, `files`, `keep_inputs` and `merged_by_default` of a deploy request, and sets
 /// the location of the stack's named volumes.
 core::Result<RequestInputs> read_request_inputs(const container::State& state,
-                                                const std::string& stack, const ApiJson& asked,
+                                                const std::string& stack, const api::Deploy& asked,
                                                 const container::SecretBox& secrets);
 
 /// Refuses uploads that nodes of an earlier format level could not deploy again or restore.

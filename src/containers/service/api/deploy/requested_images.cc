@@ -6,7 +6,6 @@
 
 #include "containers/model/images/sent_image.h"
 #include "containers/model/spec/parts.h"
-#include "containers/service/api/asked.h"
 
 namespace drivers {
 namespace {
@@ -16,21 +15,6 @@ using container::Texts;
 using container::Words;
 using container::compose::ParsedStack;
 using container::compose::shown;
-
-core::Result<Texts> texts_by_service(const ApiJson& asked, const char* name, Texts otherwise) {
-  const auto given = asked.find(name);
-  if (given == asked.end()) return otherwise;
-  if (!given->is_object()) {
-    return core::fail(
-        core::Errc::invalid,
-        fmt::format("'{}' must be an object with a service's name as each key", name));
-  }
-  Texts texts;
-  for (const auto& [service, text] : given->items()) {
-    texts[service] = text.is_string() ? text.get<std::string>() : "";
-  }
-  return texts;
-}
 
 core::Result<void> set_sent_ids(const Texts& ids, container::StackSpec& spec) {
   for (const auto& [name, id] : ids) {
@@ -94,12 +78,12 @@ std::string deployed_image_id(const container::StackRow* before, const ServiceSp
 }
 
 /// For services without `build`, whose images an earlier deploy sent with --send-images.
-void keep_sent_images(const ApiJson& asked, const container::StackRow* before,
+void keep_sent_images(const api::Deploy& asked, const container::StackRow* before,
                       const std::set<std::string>& unbuilt, ParsedStack& parsed, Words& warnings) {
   for (auto& [name, service] : parsed.spec.services) {
     const std::string id = deployed_image_id(before, service);
     if (id.empty()) continue;
-    if (!asked.contains("image_ids") || unbuilt.contains(name)) {
+    if (!asked.image_ids || unbuilt.contains(name)) {
       service.image_id = id;
     } else if (parsed.spec.has_compose_defaults && service.pull_policy != "always") {
       service.image_id = id;
@@ -140,33 +124,28 @@ core::Result<void> check_builds(const ParsedStack& parsed, const std::set<std::s
 
 }  // namespace
 
-core::Result<void> set_requested_images(const ApiJson& asked,
+core::Result<void> set_requested_images(const api::Deploy& asked,
                                         const container::compose::StackSettings& settings,
                                         const container::StackRow* before, ParsedStack& parsed,
                                         Words& warnings) {
-  TRY(const Texts ids, texts_by_service(asked, "image_ids", settings.image_ids));
-  TRY(const Texts images, texts_by_service(asked, "images", {}));
-  TRY(const bool pulls, flag_in(asked, "pull", false));
-  const ApiJson listed = asked.value("unbuilt", ApiJson());
-  const auto unbuilt =
-      is_text_list(listed) ? listed.get<std::set<std::string>>() : std::set<std::string>();
-  TRY_VOID(set_sent_ids(ids, parsed.spec));
-  TRY_VOID(set_recorded_digests(images, parsed.spec, warnings));
+  const std::set<std::string> unbuilt(asked.unbuilt.begin(), asked.unbuilt.end());
+  TRY_VOID(set_sent_ids(asked.image_ids.value_or(settings.image_ids), parsed.spec));
+  TRY_VOID(set_recorded_digests(asked.images, parsed.spec, warnings));
   share_built_images(parsed);
   for (auto& [name, service] : parsed.spec.services) {
     const auto build = parsed.builds.find(name);
-    if (build == parsed.builds.end() || (pulls && build->second.has_image)) continue;
+    if (build == parsed.builds.end() || (asked.pull && build->second.has_image)) continue;
     const std::string id = deployed_image_id(before, service);
     if (id.empty()) continue;
     service.image_id = id;
-    if (!asked.contains("image_ids") || unbuilt.contains(name)) continue;
+    if (!asked.image_ids || unbuilt.contains(name)) continue;
     warnings.push_back(fmt::format(
         "warning: service {} keeps the image that an earlier deploy sent as {}; deploy with "
         "--build to build it again",
         name, service.image));
   }
   share_built_images(parsed);
-  if (!pulls) keep_sent_images(asked, before, unbuilt, parsed, warnings);
+  if (!asked.pull) keep_sent_images(asked, before, unbuilt, parsed, warnings);
   TRY_VOID(check_builds(parsed, unbuilt, warnings));
   auto stored = container::compose::decode_settings(parsed.variables);
   stored.image_ids.clear();

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "containers/model/api/deploys.h"
 #include "containers/model/compose/compose.h"
 #include "containers/model/state/state.h"
-#include "containers/service/api/json/view_json.h"
 
 namespace drivers {
 
@@ -20,7 +20,7 @@ namespace drivers {
 ///
 /// The IDs are stored with the stack's settings, so that a restored stack uses the same images.
 /// `before` is the deployed stack, or null.
-core::Result<void> set_requested_images(const ApiJson& asked,
+core::Result<void> set_requested_images(const api::Deploy& asked,
                                         const container::compose::StackSettings& settings,
                                         const container::StackRow* before,
                                         container::compose::ParsedStack& parsed,

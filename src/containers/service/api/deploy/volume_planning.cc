@@ -8,7 +8,6 @@
 #include "containers/model/backup/volume_backup.h"
 #include "containers/model/compose/project/project_paths.h"
 #include "containers/model/volumes/volume_table.h"
-#include "containers/service/api/asked.h"
 #include "containers/service/task_group.h"
 
 namespace drivers {
@@ -16,20 +15,32 @@ namespace {
 
 constexpr std::size_t kMaxVolumeChoices = 1000;
 
-core::Result<container::Words> volume_names_in(const ApiJson& asked, const char* field) {
-  const ApiJson given = asked.value(field, ApiJson::array());
-  if (is_text_list(given) && given.size() <= kMaxVolumeChoices) {
-    return given.get<container::Words>();
-  }
+core::Result<container::Words> limited_choice(const api::Strings& names, const char* field) {
+  if (names.size() <= kMaxVolumeChoices) return names;
   return core::fail(core::Errc::invalid, fmt::format("'{}' must be a list of at most {} volumes",
                                                      field, kMaxVolumeChoices));
 }
 
+core::Result<void> add_choices_and_sources(const api::Deploy& asked,
+                                           container::VolumeRequest& request) {
+  container::VolumeChoices& choices = request.choices;
+  TRY(choices.new_volumes, limited_choice(asked.choices.new_volumes, "new_volumes"));
+  TRY(choices.adopted, limited_choice(asked.choices.adopt_volumes, "adopt_volumes"));
+  TRY(choices.foreign_writers,
+      limited_choice(asked.choices.allow_foreign_writers, "allow_foreign_writers"));
+  choices.stops_if_missing = asked.stop_if_volumes_missing;
+  for (const auto& [name, file] : asked.files) {
+    std::string source = container::compose::bind_source_in(name);
+    if (!source.empty()) request.sent_sources.push_back(std::move(source));
+  }
+  return {};
+}
+
 /// The dry run of a restore plans a stack before the backup's volume rows are in the cluster.
 core::Result<container::StatePtr> with_saved_volumes(container::StatePtr view,
-                                                     const ApiJson& asked) {
-  if (!asked.contains("saved_volumes")) return view;
-  const auto saved = container::read_volumes_object(asked.at("saved_volumes"), "'saved_volumes'");
+                                                     const api::Deploy& asked) {
+  if (!asked.saved_volumes) return view;
+  const auto saved = container::read_saved_volumes(*asked.saved_volumes, "'saved_volumes'");
   if (!saved) return core::fail(core::Errc::invalid, saved.error().context);
   auto restored = std::make_shared<container::State>(*view);
   edit_volumes(restored->volumes, plan_volume_restore(*view, *saved), view->cluster.identity,
@@ -54,30 +65,11 @@ ports::Task<std::map<std::string, Response>> survey_nodes(const ApiCall& call,
 
 }  // namespace
 
-core::Result<container::VolumeChoices> read_volume_choices(const ApiJson& asked) {
-  container::VolumeChoices choices;
-  TRY(choices.new_volumes, volume_names_in(asked, "new_volumes"));
-  TRY(choices.adopted, volume_names_in(asked, "adopt_volumes"));
-  TRY(choices.foreign_writers, volume_names_in(asked, "allow_foreign_writers"));
-  TRY(choices.stops_if_missing, flag_in(asked, "stop_if_volumes_missing", false));
-  return choices;
-}
-
-container::Words sent_bind_sources(const ApiJson& asked) {
-  container::Words sources;
-  const auto files = asked.find("files");
-  if (files == asked.end() || !files->is_object()) return sources;
-  for (const auto& file : files->items()) {
-    std::string source = container::compose::bind_source_in(file.key());
-    if (!source.empty()) sources.push_back(std::move(source));
-  }
-  return sources;
-}
-
 ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
-    const ApiCall& call, container::VolumeRequest request) {
+    const ApiCall& call, const api::Deploy& asked, container::VolumeRequest request) {
+  CO_TRY_VOID(add_choices_and_sources(asked, request));
   // The view is older than the responses, so a row that has changed since makes the edit fail.
-  CO_TRY(const container::StatePtr view, with_saved_volumes(call.service.view(), call.body));
+  CO_TRY(const container::StatePtr view, with_saved_volumes(call.service.view(), asked));
   if (!view->cluster.supports(container::feature::kVolumeRows)) {
     request.choices.stops_if_missing = false;
     if (request.choices != container::VolumeChoices()) {
@@ -111,22 +103,21 @@ ports::Task<core::Result<container::VolumePlan>> plan_stack_volumes(
   co_return plan_volumes(*view, request, survey);
 }
 
-ApiJson volume_plan_json(const container::VolumePlan& plan) {
-  ApiJson volumes = ApiJson::array();
+api::VolumeOutcomes outcomes_of(const container::VolumePlan& plan) {
+  api::VolumeOutcomes outcomes{.volumes_changed = plan.changes_volumes};
   for (const container::VolumeOutcome& one : plan.outcomes) {
-    volumes.push_back(
-        ApiJson{{"name", one.name},
-                {"action", name_of(one.action)},
-                {"location", one.location.empty() ? ApiJson() : ApiJson(one.location)},
-                {"text", one.text}});
-    if (!one.source.empty()) volumes.back()["source"] = one.source;
-    if (!one.target.empty()) volumes.back()["target"] = one.target;
+    outcomes.volumes.push_back({.name = one.name,
+                                .action = name_of(one.action),
+                                .location = unless_empty(one.location),
+                                .text = one.text,
+                                .source = one.source,
+                                .target = one.target});
     if (one.source_action == container::SourceAction::none) continue;
     const bool follows = one.source_action == container::SourceAction::follow;
-    volumes.back()["source_action"] = follows ? "follow" : "keep";
-    volumes.back()["services"] = one.services;
+    outcomes.volumes.back().source_action = follows ? "follow" : "keep";
+    outcomes.volumes.back().services.emplace(one.services.begin(), one.services.end());
   }
-  return ApiJson{{"volumes", std::move(volumes)}, {"volumes_changed", plan.changes_volumes}};
+  return outcomes;
 }
 
 }  // namespace drivers

@@ -48,7 +48,8 @@ core::Result<ApiJson> traefik_config(const container::State& state, std::string_
   return discovery::traefik_document(catalog);
 }
 
-core::Result<ApiJson> prometheus_targets(const container::State& state, std::string_view network) {
+core::Result<std::vector<api::TargetGroup>> prometheus_targets(const container::State& state,
+                                                               std::string_view network) {
   TRY_VOID(check_discovery_network(state, network));
   discovery::Catalog catalog(state, network);
   return discovery::prometheus_document(catalog);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/core/result.h"
+#include "containers/model/api/network.h"
 #include "containers/model/state/state.h"
 #include "containers/service/api/json/view_json.h"
 
@@ -18,7 +19,8 @@ namespace drivers {
 core::Result<ApiJson> traefik_config(const container::State& state, std::string_view network);
 
 /// The target groups for Prometheus's HTTP service discovery.
-core::Result<ApiJson> prometheus_targets(const container::State& state, std::string_view network);
+core::Result<std::vector<api::TargetGroup>> prometheus_targets(const container::State& state,
+                                                               std::string_view network);
 
 /// The problems with the discovery labels of all stacks. Each warning names its service.
 std::vector<std::string> discovery_warnings(const container::State& state);

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
+#include "containers/model/api/network.h"
 #include "containers/service/api/discovery/catalog.h"
 #include "containers/service/api/json/view_json.h"
 
@@ -20,6 +22,6 @@ inline constexpr std::size_t kMaxPrometheusLabelBytes = 4 << 10;
 /// has none of these, whatever the labels are.
 ApiJson traefik_document(Catalog& catalog);
 
-ApiJson prometheus_document(Catalog& catalog);
+std::vector<api::TargetGroup> prometheus_document(Catalog& catalog);
 
 }  // namespace drivers::discovery

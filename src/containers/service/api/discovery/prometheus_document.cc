@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/core/result.h"
@@ -76,15 +77,17 @@ std::string meta_label_name(const std::string& label) {
   return name;
 }
 
+using TargetLabels = core::Members<std::string>;
+
 /// The labels that all targets of the service share.
-ApiJson service_meta_labels(Catalog& catalog, const Service& service,
-                            const ScrapeOptions& options) {
-  ApiJson labels = ApiJson::object();
-  if (!options.path.empty()) labels["__metrics_path__"] = options.path;
-  if (!options.scheme.empty()) labels["__scheme__"] = options.scheme;
-  labels["__meta_clouduler_stack"] = service.key.stack;
-  labels["__meta_clouduler_service"] = service.key.service;
-  labels["__meta_clouduler_network"] = options.network;
+TargetLabels service_meta_labels(Catalog& catalog, const Service& service,
+                                 const ScrapeOptions& options) {
+  TargetLabels labels;
+  if (!options.path.empty()) labels.emplace_back("__metrics_path__", options.path);
+  if (!options.scheme.empty()) labels.emplace_back("__scheme__", options.scheme);
+  labels.emplace_back("__meta_clouduler_stack", service.key.stack);
+  labels.emplace_back("__meta_clouduler_service", service.key.service);
+  labels.emplace_back("__meta_clouduler_network", options.network);
   std::size_t bytes = 0;
   bool has_warned = false;
   for (const auto& [label, value] : all_labels(*service.spec)) {
@@ -93,7 +96,8 @@ ApiJson service_meta_labels(Catalog& catalog, const Service& service,
     const std::string name = meta_label_name(label);
     if (bytes + name.size() + value.size() <= kMaxPrometheusLabelBytes && decode_utf8(value)) {
       bytes += name.size() + value.size();
-      labels.emplace(name, value);
+      const bool is_new = std::ranges::count(labels, name, &TargetLabels::value_type::first) == 0;
+      if (is_new) labels.emplace_back(name, value);
     } else if (!std::exchange(has_warned, true)) {
       catalog.warn(service.key,
                    fmt::format("Prometheus does not get the label {}, because a service's labels "
@@ -106,8 +110,8 @@ ApiJson service_meta_labels(Catalog& catalog, const Service& service,
 
 }  // namespace
 
-ApiJson prometheus_document(Catalog& catalog) {
-  ApiJson groups = ApiJson::array();
+std::vector<api::TargetGroup> prometheus_document(Catalog& catalog) {
+  std::vector<api::TargetGroup> groups;
   for (const Service& service : catalog.services()) {
     const std::string scrape = scrape_option(*service.spec, "scrape");
     if (scrape.empty() || parse_label_bool(scrape) == false) continue;
@@ -117,18 +121,17 @@ ApiJson prometheus_document(Catalog& catalog) {
                    "/v1/discovery/prometheus does not list it, because " + options.error().context);
       continue;
     }
-    const ApiJson shared = service_meta_labels(catalog, service, *options);
+    const TargetLabels shared = service_meta_labels(catalog, service, *options);
     for (const container::Backend& backend : catalog.backends(service)) {
       const auto address = backend.addresses->find(options->network);
       if (address == backend.addresses->end()) continue;
-      ApiJson group = ApiJson::object();
-      group["targets"].push_back(
-          fmt::format("{}:{}", container::ipv4_text(address->second), options->port));
-      ApiJson& labels = group["labels"] = shared;
-      labels["__meta_clouduler_instance"] = text_of(*backend.key);
-      labels["__meta_clouduler_node"] = catalog.node_name(backend.node);
-      labels["__meta_clouduler_state"] = name_of(backend.state);
-      groups.push_back(std::move(group));
+      TargetLabels labels = shared;
+      labels.emplace_back("__meta_clouduler_instance", text_of(*backend.key));
+      labels.emplace_back("__meta_clouduler_node", catalog.node_name(backend.node));
+      labels.emplace_back("__meta_clouduler_state", name_of(backend.state));
+      std::string target =
+          fmt::format("{}:{}", container::ipv4_text(address->second), options->port);
+      groups.push_back({.targets = {std::move(target)}, .labels = std::move(labels)});
     }
   }
   return groups;

@@ -126,7 +126,7 @@ std::vector<Sample> container_samples(const ApiMoment& moment) {
       gauge("leaving_runs", "Number of containers that must stop and are not yet confirmed stopped",
             state.leaving.size()),
       gauge("timing_warnings", "Number of warnings about failover settings that are unsafe or slow",
-            container::timing_warnings(state.settings, state.stacks).size())};
+            timing_problems(state.settings, state.stacks).size())};
   if (status.guard_until) {
     samples.push_back(gauge("guard_seconds",
                             "Seconds until the guard stops this node's containers unless the "

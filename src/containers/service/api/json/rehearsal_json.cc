@@ -32,31 +32,28 @@ ApiMoment end_of(const ApiMoment& moment, const Rehearsal& rehearsal) {
 
 }  // namespace
 
-std::optional<ApiJson> rehearsal_json(const ApiMoment& moment, const std::string& name) {
-  const auto node = find_node_id(*moment.view, name);
-  if (!node) return std::nullopt;
-  const Rehearsal rehearsal = rehearse_death(*moment.view, *node);
+api::Rehearsal rehearse_failure(const ApiMoment& moment, core::NodeId node) {
+  const Rehearsal rehearsal = rehearse_death(*moment.view, node);
   const ApiMoment end = end_of(moment, rehearsal);
   Reasons reasons(end);
-  ApiJson list = ApiJson::array();
+  api::Rehearsal result{.node = node_name(*moment.view, node),
+                        .quorum = rehearsal.has_majority,
+                        .noticed_in = duration_text(rehearsal.noticed)};
   for (const auto& [key, row] : moment.view->instances) {
     const auto placed = rehearsal.placed.find(key);
     const bool has_moved = placed != rehearsal.placed.end();
-    const bool is_lost = row.node == *node && !container::is_completed(row);
+    const bool is_lost = row.node == node && !container::is_completed(row);
     if (!has_moved && !is_lost) continue;
-    ApiJson one{{"id", text_of(key)}, {"to", nullptr}, {"in", nullptr}, {"why", nullptr}};
+    api::RehearsedMove one{.id = text_of(key)};
     if (has_moved) {
-      one["to"] = node_name(*end.view, end.view->instances.at(key).node);
-      one["in"] = duration_text(placed->second);
+      one.to = node_name(*end.view, end.view->instances.at(key).node);
+      one.in = duration_text(placed->second);
     } else if (rehearsal.has_majority) {
-      one["why"] = reasons.why(key);
+      one.why = reasons.why(key);
     }
-    list.push_back(std::move(one));
+    result.instances.push_back(std::move(one));
   }
-  return ApiJson{{"node", name},
-                 {"quorum", rehearsal.has_majority},
-                 {"noticed_in", duration_text(rehearsal.noticed)},
-                 {"instances", std::move(list)}};
+  return result;
 }
 
 }  // namespace drivers

@@ -1,14 +1,11 @@
 #pragma once
 
-#include <optional>
-#include <string>
-
 #include "containers/service/api/json/view_json.h"
 
 namespace drivers {
 
-/// What would come of the node's death. None: there is no such node. Takes as long as a scheduling
-/// pass or a few: not on the logic thread.
-std::optional<ApiJson> rehearsal_json(const ApiMoment& moment, const std::string& name);
+/// Simulates the failure of a member. It takes as long as a few scheduling passes, so do not call
+/// it on the logic thread.
+api::Rehearsal rehearse_failure(const ApiMoment& moment, core::NodeId node);
 
 }  // namespace drivers

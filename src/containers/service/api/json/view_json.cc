@@ -10,15 +10,15 @@
 
 #include "base/core/encoding/duration.h"
 #include "containers/model/apply/generation.h"
+#include "containers/model/health/cluster_problems.h"
 #include "containers/model/placement/drives.h"
-#include "containers/model/schedule/full_disks.h"
 #include "containers/model/spec/stack_behavior.h"
 #include "containers/model/state/events.h"
 #include "containers/model/state/format.h"
 #include "containers/model/state/timing_warnings.h"
-#include "containers/model/state/voters.h"
 #include "containers/model/volume_backups/backup_schedule.h"
 #include "containers/service/api/json/backups_json.h"
+#include "containers/service/api/json/stack_json.h"
 #include "containers/service/api/names.h"
 #include "containers/service/api/network/network_json.h"
 #include "containers/service/api/network/network_settings_json.h"
@@ -42,11 +42,11 @@ bool is_fenced(const ApiMoment& moment, core::NodeId id, const NodeRow& row) {
 }
 
 /// When the last answered probe left. A node always answers itself.
-ApiJson last_probe(const ApiMoment& moment, core::NodeId id) {
-  if (id == moment.status.self) return time_json(moment.wall_ms);
+core::Nullable<std::string> last_probe(const ApiMoment& moment, core::NodeId id) {
+  if (id == moment.status.self) return time_text(moment.wall_ms);
   const ContainerStatus::Probe* probe = probe_of(moment, id);
-  if (probe == nullptr || !probe->answered_ago) return nullptr;
-  return time_json(moment.wall_ms - static_cast<core::WallMs>(core::ms_of(*probe->answered_ago)));
+  if (probe == nullptr || !probe->answered_ago) return std::nullopt;
+  return time_text(moment.wall_ms - static_cast<core::WallMs>(core::ms_of(*probe->answered_ago)));
 }
 
 /// What keeps it from work, or is about to.
@@ -79,142 +79,123 @@ std::map<core::NodeId, std::size_t> count_instances(const State& state) {
   return counts;
 }
 
-ApiJson node_row(const ApiMoment& moment, const container::NetworkHealth& health, core::NodeId id,
-                 const NodeRow& row, std::size_t instances) {
-  ApiJson drives = ApiJson::object();
-  for (const auto& [name, drive] : row.facts.drives) {
-    drives[name] = ApiJson{{"replicated", drive.is_replicated}};
+api::QuorumClocks quorum_clocks(const ApiMoment& moment) {
+  const ContainerStatus& status = moment.status;
+  api::QuorumClocks clocks;
+  if (status.quorum_age) clocks.quorum_age = core::duration_text(core::ms_of(*status.quorum_age));
+  if (status.guard_until) {
+    clocks.guard_stops_in = core::duration_text(core::ms_of(*status.guard_until - moment.now));
   }
-  return ApiJson{{"name", row.name},
-                 {"id", core::raw(id)},
-                 {"role", name_of(row.role)},
-                 {"reachable", row.is_reachable},
-                 {"availability", name_of(row.availability)},
-                 {"fenced", is_fenced(moment, id, row)},
-                 {"leader", moment.status.leader == id},
-                 {"last_probe", last_probe(moment, id)},
-                 {"problem", text_or_null(problem_of(moment, id, row))},
-                 {"address", row.facts.address},
-                 {"labels", row.facts.labels},
-                 {"drives", std::move(drives)},
-                 {"disk_full", row.facts.is_disk_full},
-                 {"instance_count", instances},
-                 {"network", node_network_json(*moment.view, health, id)}};
+  return clocks;
 }
 
-/// How long a node is covered by something that is known here alone.
-void add_own_clocks(const ApiMoment& moment, ApiJson& node) {
-  const ContainerStatus& status = moment.status;
-  node["quorum"] = status.has_quorum;
-  node["quorum_age"] =
-      status.quorum_age ? ApiJson(core::duration_text(core::ms_of(*status.quorum_age))) : ApiJson();
-  node["guard_stops_in"] =
-      status.guard_until
-          ? ApiJson(core::duration_text(core::ms_of(*status.guard_until - moment.now)))
-          : ApiJson();
+api::Node node_row(const ApiMoment& moment, const container::NetworkHealth& health, core::NodeId id,
+                   const NodeRow& row, std::size_t instances) {
+  api::Node node{.name = row.name,
+                 .id = core::raw(id),
+                 .role = name_of(row.role),
+                 .reachable = row.is_reachable,
+                 .availability = name_of(row.availability),
+                 .fenced = is_fenced(moment, id, row),
+                 .leader = moment.status.leader == id,
+                 .last_probe = last_probe(moment, id),
+                 .problem = unless_empty(problem_of(moment, id, row)),
+                 .address = row.facts.address,
+                 .labels = row.facts.labels,
+                 .disk_full = row.facts.is_disk_full,
+                 .instance_count = instances,
+                 .network = node_network_status(*moment.view, health, id)};
+  for (const auto& [name, drive] : row.facts.drives) node.drives[name] = {drive.is_replicated};
+  if (id == moment.status.self) {
+    node.quorum = moment.status.has_quorum;
+    node.clocks = quorum_clocks(moment);
+  }
+  return node;
 }
 
 }  // namespace
 
-ApiJson text_or_null(const std::string& text) {
-  return text.empty() ? ApiJson(nullptr) : ApiJson(text);
+core::Nullable<std::string> unless_empty(std::string text) {
+  if (text.empty()) return std::nullopt;
+  return text;
 }
 
-ApiJson time_json(core::WallMs at_ms) {
-  if (at_ms <= 0) return nullptr;
-  return fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:03}Z", fmt::gmtime(std::time_t{at_ms / 1000}),
-                     at_ms % 1000);
-}
-
-ApiJson ready_json(const ApiMoment& moment) {
+api::Readiness readiness_of(const ApiMoment& moment) {
   const ContainerStatus& status = moment.status;
   const auto self = moment.view->nodes.find(status.self);
   const bool is_known = self != moment.view->nodes.end();
   const bool is_registered = is_known && self->second.epoch != core::Epoch{};
-  const bool is_ready = status.has_quorum && !status.is_fenced && is_registered;
-  ApiJson json{{"ready", is_ready},
-               {"quorum", status.has_quorum},
-               {"fenced", status.is_fenced},
-               {"leader", status.leader ? ApiJson(node_name(*moment.view, *status.leader))
-                                        : ApiJson(nullptr)},
-               {"role", is_known ? ApiJson(name_of(self->second.role)) : ApiJson(nullptr)},
-               {"node", node_name(*moment.view, status.self)}};
-  add_own_clocks(moment, json);
+  api::Readiness readiness{
+      .ready = status.has_quorum && !status.is_fenced && is_registered,
+      .quorum = status.has_quorum,
+      .fenced = status.is_fenced,
+      .leader = unless_empty(status.leader ? node_name(*moment.view, *status.leader) : ""),
+      .role = {},
+      .node = node_name(*moment.view, status.self),
+      .clocks = quorum_clocks(moment)};
+  if (is_known) readiness.role = name_of(self->second.role);
   if (!is_known) {
-    json["reason"] =
+    readiness.reason =
         "this node is not in the cluster's member list; it is still catching up, was removed, or "
         "must rejoin after a forced quorum recovery; if it cannot connect to other nodes, check "
         "its log and its clock";
   } else if (status.is_fenced) {
-    json["reason"] = status.fenced_because;
+    readiness.reason = status.fenced_because;
   } else if (!status.has_quorum) {
-    json["reason"] = "this node cannot reach a quorum of voters";
+    readiness.reason = "this node cannot reach a quorum of voters";
   } else if (!is_registered) {
-    json["reason"] = "this node is starting for the first time and has not registered yet";
+    readiness.reason = "this node is starting for the first time and has not registered yet";
   }
-  return json;
+  return readiness;
 }
 
-ApiJson cluster_json(const State& state) {
-  ApiJson rotation;
-  if (state.rotation.step != container::RotationStep::none) {
-    rotation = {{"step", static_cast<int>(state.rotation.step)}, {"waits_for", ApiJson::array()}};
-  }
+api::Cluster describe_cluster(const State& state) {
+  api::Cluster cluster{.name = state.cluster.label,
+                       .id = core::text_of(state.cluster.identity),
+                       .generation = state.cluster.generation,
+                       .format_level = state.cluster.format_level,
+                       .newest_format = container::kNewestFormat};
+  if (state.rotation.step == container::RotationStep::none) return cluster;
+  cluster.key_rotation = api::KeyRotation{.step = static_cast<std::uint64_t>(state.rotation.step)};
   for (const core::NodeId node : awaited_by_rotation(state)) {
-    rotation["waits_for"].push_back(state.nodes.at(node).name);
+    cluster.key_rotation->waits_for.push_back(state.nodes.at(node).name);
   }
-  return {{"name", state.cluster.label},
-          {"id", core::text_of(state.cluster.identity)},
-          {"generation", state.cluster.generation},
-          {"format_level", state.cluster.format_level},
-          {"newest_format", container::kNewestFormat},
-          {"key_rotation", std::move(rotation)}};
+  return cluster;
 }
 
-ApiJson nodes_json(const ApiMoment& moment) {
-  ApiJson list = ApiJson::array();
+api::NodeList list_nodes(const ApiMoment& moment) {
+  std::vector<api::Node> list;
   std::map<core::NodeId, std::size_t> instances = count_instances(*moment.view);
   const container::NetworkHealth health(*moment.view);
   for (const auto& [id, row] : moment.view->nodes) {
     list.push_back(node_row(moment, health, id, row, instances[id]));
-    if (id == moment.status.self) add_own_clocks(moment, list.back());
   }
-  ApiJson warnings = voter_warnings(*moment.view);
-  for (const std::string& warning : disk_warnings(*moment.view)) warnings.push_back(warning);
-  for (const std::string& warning : network_warnings(*moment.view)) warnings.push_back(warning);
-  for (const std::string& warning : moment.view->ceph.warnings) warnings.push_back(warning);
-  if (!moment.status.clock_warning.empty()) warnings.push_back(moment.status.clock_warning);
-  for (const std::string& warning : volume_backup_warnings(*moment.view, moment.date_ms())) {
-    warnings.push_back(warning);
-  }
-  return ApiJson{{"nodes", std::move(list)}, {"warnings", std::move(warnings)}};
+  cluster::Problems problems = host_problems(*moment.view);
+  append(problems, moment.status.clock_problems);
+  append(problems, volume_backup_problems(*moment.view, moment.date_ms()));
+  return {.nodes = std::move(list), .warnings = warnings_of(problems)};
 }
 
-std::optional<ApiJson> node_json(const ApiMoment& moment, const std::string& name) {
-  const auto id = find_node_id(*moment.view, name);
-  if (!id) return std::nullopt;
-  const NodeRow& row = moment.view->nodes.at(*id);
+api::Node describe_node(const ApiMoment& moment, core::NodeId id) {
+  const NodeRow& row = moment.view->nodes.at(id);
   const container::NetworkHealth health(*moment.view);
-  ApiJson node = node_row(moment, health, *id, row, count_instances(*moment.view)[*id]);
-  node["epoch"] = core::raw(row.epoch);
-  node["hostname"] = row.facts.hostname;
-  node["build"] = row.facts.build;
-  node["api"] = text_or_null(row.facts.api);
-  node["cpus"] = static_cast<double>(row.facts.capacity.nano_cpus) / 1e9;
-  node["memory_bytes"] = row.facts.capacity.memory_bytes;
-  node["docker"] = row.facts.has_engine;
-  node["guard"] = row.facts.has_guard;
-  node["keeps_newest_settings"] = row.settings == moment.view->settings_version;
-  if (*id == moment.status.self) add_own_clocks(moment, node);
-  ApiJson runs = ApiJson::array();
-  for (const auto& [key, instance] : moment.view->instances) {
-    if (instance.node == *id) runs.push_back(*instance_json(moment, key));
-  }
-  node["instances"] = std::move(runs);
+  api::Node node = node_row(moment, health, id, row, count_instances(*moment.view)[id]);
+  node.details =
+      api::NodeDetails{.epoch = core::raw(row.epoch),
+                       .hostname = row.facts.hostname,
+                       .build = row.facts.build,
+                       .api = unless_empty(row.facts.api),
+                       .cpus = static_cast<double>(row.facts.capacity.nano_cpus) / 1e9,
+                       .memory_bytes = row.facts.capacity.memory_bytes,
+                       .docker = row.facts.has_engine,
+                       .guard = row.facts.has_guard,
+                       .keeps_newest_settings = row.settings == moment.view->settings_version};
+  node.instances = instances_on_node(moment, id);
   return node;
 }
 
-ApiJson events_json(const ApiMoment& moment, std::optional<core::Index> after, std::size_t limit) {
+api::EventList select_events(const ApiMoment& moment, std::optional<core::Index> after,
+                             std::size_t limit) {
   const auto& events = moment.view->events;
   const auto most = static_cast<std::ptrdiff_t>(std::min(events.size(), limit));
   const auto is_new = [&](const auto& event) { return event.index > *after; };
@@ -223,77 +204,81 @@ ApiJson events_json(const ApiMoment& moment, std::optional<core::Index> after, s
   auto end = first + std::min(most, events.end() - first);
   // Whoever goes on after the last index misses none of that entry.
   while (end != first && end != events.end() && end->index == std::prev(end)->index) ++end;
-  ApiJson list = ApiJson::array();
+  api::EventList list;
   for (auto event = first; event != end; ++event) {
-    list.push_back(ApiJson{{"index", core::raw(event->index)},
-                           {"at", time_json(event->at_ms)},
-                           {"what", event->what},
-                           {"text", event->text},
-                           {"fields", container::event_fields(*event)}});
+    list.events.push_back({.index = core::raw(event->index),
+                           .at = time_text(event->at_ms),
+                           .what = event->what,
+                           .text = event->text,
+                           .fields = container::event_fields(*event)});
   }
-  return ApiJson{{"events", std::move(list)}};
+  return list;
 }
 
-ApiJson failovers_json(const ApiMoment& moment) {
-  ApiJson list = ApiJson::array();
-  for (const container::FailoverRow& row : moment.view->failovers) {
-    list.push_back(ApiJson{{"node", row.name},
-                           {"unreachable_at", time_json(row.flagged_ms)},
-                           {"silent_before", core::duration_text(row.silent_ms)},
-                           {"instances", row.withdrawn},
-                           {"placed", row.placed},
-                           {"last_placed_at", time_json(row.last_placed_ms)},
-                           {"back_at", time_json(row.back_ms)}});
+api::FailoverList list_failovers(const State& state) {
+  api::FailoverList list;
+  for (const container::FailoverRow& row : state.failovers) {
+    list.failovers.push_back({.node = row.name,
+                              .unreachable_at = time_text(row.flagged_ms),
+                              .silent_before = core::duration_text(row.silent_ms),
+                              .instances = row.withdrawn,
+                              .placed = row.placed,
+                              .last_placed_at = time_text(row.last_placed_ms),
+                              .back_at = time_text(row.back_ms)});
   }
-  return ApiJson{{"failovers", std::move(list)}};
+  return list;
 }
 
-ApiJson tokens_json(const ApiMoment& moment) {
-  ApiJson list = ApiJson::array();
+api::JoinTokenList list_join_tokens(const ApiMoment& moment) {
+  api::JoinTokenList list;
   for (const auto& [hash, row] : moment.view->tokens) {
-    list.push_back(ApiJson{{"id", hash},
-                           {"role", name_of(row.role)},
-                           {"expires_at", time_json(row.expires_ms)},
-                           {"expired", row.expires_ms <= moment.wall_ms}});
+    list.tokens.push_back({.id = hash,
+                           .role = name_of(row.role),
+                           .expires_at = time_text(row.expires_ms).value_or(""),
+                           .expired = row.expires_ms <= moment.wall_ms});
   }
-  return ApiJson{{"tokens", std::move(list)}};
+  return list;
 }
 
-ApiJson failover_settings_json(const State& state) {
-  ApiJson graces = ApiJson::array();
+api::Settings failover_settings(const State& state) {
+  using core::duration_text;
+  const container::FailoverSettings& failover = state.settings;
+  api::Settings settings{
+      .node_timeout = duration_text(failover.node_timeout_ms),
+      .fence_timeout = duration_text(failover.fence_timeout_ms),
+      .probe_interval = duration_text(failover.probe_interval_ms),
+      .stop_grace = duration_text(failover.stop_grace_ms),
+      .handover = name_of(failover.handover),
+      .drive_timeout =
+          duration_text(container::drive_timeout_or_default(failover.drive_timeout_ms)),
+      .version = core::raw(state.settings_version),
+      .compose_stop_grace =
+          duration_text(default_grace_ms(failover, container::kComposeStopGraceMs)),
+      .warnings = texts_of(timing_problems(failover, state.stacks))};
   for (const auto& [stack, row] : state.stacks) {
     for (const auto& [name, service] : row.spec.services) {
       if (!service.stop_grace_ms) continue;
-      graces.push_back(ApiJson{{"service", stack + "." + name},
-                               {"stop_grace", core::duration_text(*service.stop_grace_ms)}});
+      settings.graces.push_back({stack + "." + name, duration_text(*service.stop_grace_ms)});
     }
   }
-  ApiJson json;
-  for (auto& [name, value] : named_values(state.settings)) json[name] = std::move(value);
-  json["version"] = core::raw(state.settings_version);
-  json["graces"] = std::move(graces);
-  json["compose_stop_grace"] =
-      core::duration_text(default_grace_ms(state.settings, container::kComposeStopGraceMs));
-  json["warnings"] = container::timing_warnings(state.settings, state.stacks);
-  json["unfenced_drives"] = ApiJson::array();
   for (const auto& [drive, id] : state.drive_ids) {
-    if (!can_be_fenced(state, drive)) json["unfenced_drives"].push_back(drive);
+    if (!can_be_fenced(state, drive)) settings.unfenced_drives.push_back(drive);
   }
-  return json;
+  return settings;
 }
 
-ApiJson volume_settings_json(const State& state) {
-  return {{"default_drive", state.default_drive}};
+api::VolumeSettings volume_settings(const State& state) {
+  return {state.default_drive};
 }
 
-ApiJson settings_json(const State& state) {
-  ApiJson json = failover_settings_json(state);
-  json["volumes"] = volume_settings_json(state);
-  json["network"] = network_settings_json(state);
+api::Settings all_settings(const State& state) {
+  api::Settings settings = failover_settings(state);
+  settings.volumes = volume_settings(state);
+  settings.network = network_settings(state);
   if (state.cluster.supports(container::feature::kVolumeBackups)) {
-    json["volume_backups"] = backup_settings_json(state);
+    settings.volume_backups = volume_backup_settings(state);
   }
-  return json;
+  return settings;
 }
 
 }  // namespace drivers

@@ -5,6 +5,10 @@
 #include <optional>
 #include <string>
 
+#include "base/core/json/message_codec.h"
+#include "base/drivers/problem_report.h"
+#include "containers/model/api/cluster.h"
+#include "containers/model/api/settings.h"
 #include "containers/service/api/moment.h"
 
 namespace drivers {
@@ -14,42 +18,30 @@ namespace drivers {
 
 using ApiJson = nlohmann::ordered_json;
 
-ApiJson ready_json(const ApiMoment& moment);
+api::Readiness readiness_of(const ApiMoment& moment);
 
-ApiJson cluster_json(const container::State& state);
+api::Cluster describe_cluster(const container::State& state);
 
-ApiJson nodes_json(const ApiMoment& moment);
-/// None: there is no such node.
-std::optional<ApiJson> node_json(const ApiMoment& moment, const std::string& name);
-
-ApiJson stacks_json(const ApiMoment& moment);
-std::optional<ApiJson> stack_json(const ApiMoment& moment, const std::string& name);
-
-/// Of one stack, or of all if `stack` is empty; and the runs that are on their way out.
-ApiJson instances_json(const ApiMoment& moment, const std::string& stack);
-std::optional<ApiJson> instance_json(const ApiMoment& moment, const container::InstanceKey& key);
+api::NodeList list_nodes(const ApiMoment& moment);
+/// Includes the host's details and the instances. The node must be a member.
+api::Node describe_node(const ApiMoment& moment, core::NodeId id);
 
 /// Oldest first: the `limit` that follow the entry `after`, and the rest of the last one's entry;
 /// without `after` the newest.
-ApiJson events_json(const ApiMoment& moment, std::optional<core::Index> after, std::size_t limit);
-ApiJson failovers_json(const ApiMoment& moment);
-ApiJson tokens_json(const ApiMoment& moment);
+api::EventList select_events(const ApiMoment& moment, std::optional<core::Index> after,
+                             std::size_t limit);
+api::FailoverList list_failovers(const container::State& state);
+api::JoinTokenList list_join_tokens(const ApiMoment& moment);
 
-/// The configs or the secrets that the cluster keeps, without their texts.
-ApiJson kept_files_json(const ApiMoment& moment, bool is_secret);
-/// A config with its text. None: it is not there.
-std::optional<ApiJson> kept_file_json(const ApiMoment& moment, const container::FileKey& file);
-
-/// With the warnings of C16, as long as they hold.
-ApiJson failover_settings_json(const container::State& state);
-ApiJson volume_settings_json(const container::State& state);
-/// Those of failover, and the others below `volumes`.
-ApiJson settings_json(const container::State& state);
+api::Settings failover_settings(const container::State& state);
+api::VolumeSettings volume_settings(const container::State& state);
+api::Settings all_settings(const container::State& state);
 
 /// Null for the empty string.
-ApiJson text_or_null(const std::string& text);
+core::Nullable<std::string> unless_empty(std::string text);
 
-/// `2026-12-17T05:57:25.123Z`; null for 0.
-ApiJson time_json(core::WallMs at_ms);
+inline core::Nullable<std::uint64_t> unless_zero(std::uint64_t number) {
+  return number == 0 ? std::nullopt : std::optional(number);
+}
 
 }  // namespace drivers

@@ -119,45 +119,49 @@ const VolumeEntry* find_docker_volume(const NodeVolumes& found, const VolumeKey&
   return entry != node->second.end() && entry->name == row.storage.path ? &*entry : nullptr;
 }
 
-ApiJson volume_entry_json(const std::string& node, const VolumeEntry& volume) {
-  return {{"name", volume.name},          {"node", node},
-          {"stack", volume.stack},        {"kind", name_of(volume.kind)},
-          {"in_use", volume.is_in_use()}, {"used_by", volume.used_by}};
+api::Volume listed_entry(const std::string& node, const VolumeEntry& volume) {
+  return {.name = volume.name,
+          .node = node,
+          .stack = volume.stack,
+          .kind = name_of(volume.kind),
+          .in_use = volume.is_in_use(),
+          .used_by = volume.used_by};
 }
 
-ApiJson running_job_json(const container::State& state, const VolumeKey& key, core::Index id) {
+api::Nullable<api::RunningVolumeJob> running_job_of(const container::State& state,
+                                                    const VolumeKey& key, core::Index id) {
   const auto job = state.volume_jobs.find(id);
-  if (job == state.volume_jobs.end()) return nullptr;
-  ApiJson json{{"id", core::raw(id)}, {"kind", name_of(job->second.kind)}, {"to", nullptr}};
+  if (job == state.volume_jobs.end()) return {};
+  api::RunningVolumeJob running{.id = core::raw(id), .kind = name_of(job->second.kind), .to = {}};
   for (const container::VolumeTransfer& transfer : job->second.transfers) {
     if (transfer.volume != key || job->second.kind != container::VolumeJob::Kind::move) continue;
-    json["to"] = location_text({key.name, transfer.to_node}, transfer.to);
+    running.to = location_text({key.name, transfer.to_node}, transfer.to);
   }
-  return json;
+  return running;
 }
 
-ApiJson volume_row_json(const container::State& state, const VolumeKey& key, const VolumeRow& row,
-                        bool is_mounted) {
-  const bool is_of_instance = !row.target.empty();
-  ApiJson json = volume_entry_json(
-      key.node, {.name = key.name,
-                 .stack = row.stack,
-                 .kind = is_of_instance ? VolumeEntry::Kind::instance : VolumeEntry::Kind::named,
-                 .used_by = volume_user_names(state, key),
-                 .is_mounted = is_mounted || !row.writers.empty()});
-  if (row.kind == container::VolumeKind::drive_path) json["kind"] = name_of(row.kind);
+api::Volume listed_row(const container::State& state, const VolumeKey& key, const VolumeRow& row,
+                       bool is_mounted) {
+  api::Volume volume = listed_entry(
+      key.node,
+      {.name = key.name,
+       .stack = row.stack,
+       .kind = row.target.empty() ? VolumeEntry::Kind::named : VolumeEntry::Kind::instance,
+       .used_by = volume_user_names(state, key),
+       .is_mounted = is_mounted || !row.writers.empty()});
+  if (row.kind == container::VolumeKind::drive_path) volume.kind = name_of(row.kind);
   std::set<std::string> writers;
   for (const container::Run& run : row.writers) writers.insert(text_of(run.instance));
-  json["type"] = name_of(row.kind);
-  json["phase"] = name_of(row.phase);
-  json["writers"] = writers;
-  json["location"] = location_text(key, row.storage);
-  json["drive"] = row.storage.drive.empty() ? ApiJson() : ApiJson(row.storage.drive);
-  json["path"] = row.storage.path;
-  json["target"] = is_of_instance ? ApiJson(row.target) : ApiJson();
-  json["source"] = row.seed.source.empty() ? ApiJson() : ApiJson(row.seed.source);
-  json["job"] = running_job_json(state, key, row.job);
-  return json;
+  volume.record = api::VolumeRecord{.type = name_of(row.kind),
+                                    .phase = name_of(row.phase),
+                                    .writers = api::Strings(writers.begin(), writers.end()),
+                                    .location = location_text(key, row.storage),
+                                    .drive = unless_empty(row.storage.drive),
+                                    .path = row.storage.path,
+                                    .target = unless_empty(row.target),
+                                    .source = unless_empty(row.seed.source),
+                                    .job = running_job_of(state, key, row.job)};
+  return volume;
 }
 
 const char* bind_state_name(const container::State& state, const VolumeKey& key) {
@@ -174,51 +178,51 @@ const char* bind_state_name(const container::State& state, const VolumeKey& key)
 }
 
 /// Null unless the copy's latest job has failed.
-ApiJson latest_job_error(const container::State& state, const VolumeKey& key) {
+core::Nullable<std::string> latest_job_error(const container::State& state, const VolumeKey& key) {
   for (auto at = state.volume_jobs.rbegin(); at != state.volume_jobs.rend(); ++at) {
     if (at->second.transfers.front().volume != key) continue;
-    return at->second.why.empty() ? ApiJson() : ApiJson(at->second.why);
+    return unless_empty(at->second.why);
   }
-  return nullptr;
+  return std::nullopt;
 }
 
 }  // namespace
 
-ApiJson binds_json(const container::State& state, const std::string& stack) {
-  ApiJson binds = ApiJson::array();
+std::vector<api::Bind> listed_binds(const container::State& state, const std::string& stack) {
+  std::vector<api::Bind> binds;
   for (const auto& [key, row] : state.volumes.rows) {
     if (row.stack != stack || find_bind_mount(state, stack, key.name) == nullptr) continue;
-    binds.push_back(
-        ApiJson{{"volume", key.name},
-                {"source", row.seed.source},
-                {"node", key.node},
-                {"location", location_text(key, row.storage)},
-                {"job", row.job == core::Index{} ? ApiJson() : ApiJson(core::raw(row.job))},
-                {"error", latest_job_error(state, key)},
-                {"placed", !bind_users(state, key).empty()},
-                {"state", bind_state_name(state, key)}});
+    binds.push_back({.volume = key.name,
+                     .source = row.seed.source,
+                     .node = key.node,
+                     .location = location_text(key, row.storage),
+                     .job = unless_zero(core::raw(row.job)),
+                     .error = latest_job_error(state, key),
+                     .placed = !bind_users(state, key).empty(),
+                     .state = bind_state_name(state, key)});
   }
   return binds;
 }
 
-ApiJson volume_list_json(const container::State& state, const std::string& node,
-                         const NodeVolumes& found) {
-  std::map<NodeAndName, ApiJson> listed;
+std::vector<api::Volume> listed_volumes(const container::State& state, const std::string& node,
+                                        const NodeVolumes& found) {
+  std::map<NodeAndName, api::Volume> listed;
   std::set<const VolumeEntry*> recorded;
   for (const auto& [key, row] : state.volumes.rows) {
     if (!node.empty() && key.node != node) continue;
     const VolumeEntry* entry = find_docker_volume(found, key, row);
     recorded.insert(entry);
     listed[{key.node, key.name}] =
-        volume_row_json(state, key, row, entry != nullptr && entry->is_mounted);
+        listed_row(state, key, row, entry != nullptr && entry->is_mounted);
   }
   for (const auto& [name, entries] : found) {
     for (const VolumeEntry& entry : entries) {
       if (recorded.contains(&entry)) continue;
-      listed.try_emplace({name, entry.name}, volume_entry_json(name, entry));
+      listed.try_emplace({name, entry.name}, listed_entry(name, entry));
     }
   }
-  ApiJson list = ApiJson::array();
+  std::vector<api::Volume> list;
+  list.reserve(listed.size());
   for (auto& [place, volume] : listed) list.push_back(std::move(volume));
   return list;
 }
@@ -250,20 +254,21 @@ std::string removed_node_warning(const container::State& state, const std::strin
       node, container::short_list(names, kMaxNamed, "and "));
 }
 
-ApiJson volumes_json(const container::State& state, const std::string& stack) {
-  ApiJson list = ApiJson::array();
+std::vector<api::InstanceVolume> listed_instance_volumes(const container::State& state,
+                                                         const std::string& stack) {
+  std::vector<api::InstanceVolume> list;
   for (const auto& [place, use] : all_instance_volumes(state)) {
     if (!stack.empty() && use.volume.instance.stack != stack) continue;
-    list.push_back(ApiJson{{"name", use.volume.name},
-                           {"node", place.first},
-                           {"instance", text_of(use.volume.instance)},
-                           {"path", use.volume.target},
-                           {"state", use.is_in_use ? "in-use" : "left-behind"}});
+    list.push_back({.name = use.volume.name,
+                    .node = place.first,
+                    .instance = text_of(use.volume.instance),
+                    .path = use.volume.target,
+                    .state = use.is_in_use ? "in-use" : "left-behind"});
   }
   return list;
 }
 
-ApiJson volume_warnings_json(const container::State& state, const std::string& stack) {
+api::Strings stack_volume_warnings(const container::State& state, const std::string& stack) {
   std::set<std::string> warnings;
   for (const auto& [place, use] : all_instance_volumes(state)) {
     const InstanceVolume& volume = use.volume;
@@ -279,7 +284,7 @@ ApiJson volume_warnings_json(const container::State& state, const std::string& s
       warnings.insert(unmounted_volume_warning(state, place.first, volume));
     }
   }
-  return ApiJson(warnings);
+  return {warnings.begin(), warnings.end()};
 }
 
 }  // namespace drivers

@@ -23,76 +23,56 @@ using container::NetworkHealth;
 using container::ServiceKey;
 using container::State;
 
-ApiJson floating_ip_json(const State& state) {
+core::Nullable<api::FloatingIp> floating_ip_status(const State& state) {
   const container::FloatingIpRow& row = state.network.floating;
   const bool is_held = row.holder != core::NodeId{};
   const container::Ipv4 address = is_held ? row.address : state.network.settings.floating_ip;
-  if (address == 0) return nullptr;
-  return {{"address", ipv4_text(address)},
-          {"holder", is_held ? ApiJson(node_name(state, row.holder)) : ApiJson(nullptr)},
-          {"withdrawn", row.is_withdrawn},
-          {"used_by", text_or_null(floating_ip_user(state))}};
+  if (address == 0) return std::nullopt;
+  return api::FloatingIp{.address = ipv4_text(address),
+                         .holder = unless_empty(is_held ? node_name(state, row.holder) : ""),
+                         .withdrawn = row.is_withdrawn,
+                         .used_by = unless_empty(floating_ip_user(state))};
 }
 
-ApiJson tunnel_node_json(const State& state, const NetworkHealth& health, core::NodeId id) {
-  const container::NodeRow& node = state.nodes.at(id);
-  const container::NodeNetwork& facts = node.facts.network;
-  ApiJson json{{"name", node.name}, {"id", core::raw(id)}};
-  json.update(node_network_json(state, health, id));
-  json["public_key"] = text_or_null(facts.public_key);
-  json["link_mtu"] = facts.link_mtu == 0 ? ApiJson(nullptr) : ApiJson(facts.link_mtu);
-  json["unreached"] = ApiJson::array();
+api::TunnelNode tunnel_node(const State& state, const NetworkHealth& health, core::NodeId id) {
+  const container::NodeRow& row = state.nodes.at(id);
+  const container::NodeNetwork& facts = row.facts.network;
+  api::TunnelNode node{.name = row.name,
+                       .id = core::raw(id),
+                       .network = node_network_status(state, health, id),
+                       .public_key = unless_empty(facts.public_key),
+                       .blocked_ports = facts.blocked_ports};
+  if (facts.link_mtu != 0) node.link_mtu = facts.link_mtu;
   for (const core::NodeId other : facts.unreached) {
-    if (state.nodes.contains(other)) json["unreached"].push_back(node_name(state, other));
+    if (state.nodes.contains(other)) node.unreached.push_back(node_name(state, other));
   }
-  json["blocked_ports"] = facts.blocked_ports;
-  return json;
+  return node;
 }
 
-ApiJson virtual_ip_json(const container::NetworkRow& network, const ServiceKey& service) {
+core::Nullable<std::string> virtual_ip_text(const container::NetworkRow& network,
+                                            const ServiceKey& service) {
   const auto found = network.virtual_ips.find(service);
-  return found == network.virtual_ips.end() ? ApiJson(nullptr) : ApiJson(ipv4_text(found->second));
+  if (found == network.virtual_ips.end()) return std::nullopt;
+  return ipv4_text(found->second);
 }
 
-/// A service as seen on one of its networks.
-ApiJson network_member_json(const State& state, const NetworkHealth& health,
-                            const std::string& network, const ServiceKey& service) {
+api::NetworkService network_member(const State& state, const NetworkHealth& health,
+                                   const std::string& network, const ServiceKey& service) {
   std::vector<Backend> backends = backends_of(state, health, service);
   std::erase_if(backends,
                 [&](const Backend& backend) { return !backend.addresses->contains(network); });
-  ApiJson list = ApiJson::array();
+  api::NetworkService member{
+      .id = service.stack + "." + service.service,
+      .virtual_ip = virtual_ip_text(state.network.networks.at(network), service),
+      .names = service_names(state.stacks.at(service.stack).spec, service, network),
+      .healthy = count_serving(health, backends)};
   for (const Backend& backend : backends) {
-    list.push_back(ApiJson{{"instance", text_of(*backend.key)},
-                           {"node", node_name(state, backend.node)},
-                           {"address", ipv4_text(backend.addresses->at(network))},
-                           {"state", name_of(backend.state)}});
+    member.backends.push_back({.instance = text_of(*backend.key),
+                               .node = node_name(state, backend.node),
+                               .address = ipv4_text(backend.addresses->at(network)),
+                               .state = name_of(backend.state)});
   }
-  return {{"id", service.stack + "." + service.service},
-          {"virtual_ip", virtual_ip_json(state.network.networks.at(network), service)},
-          {"names", service_names(state.stacks.at(service.stack).spec, service, network)},
-          {"healthy", count_serving(health, backends)},
-          {"backends", std::move(list)}};
-}
-
-ApiJson network_row_json(const State& state, const NetworkHealth& health, const std::string& name) {
-  const container::NetworkRow& row = state.network.networks.at(name);
-  const container::Words stacks = stacks_on(state, name);
-  ApiJson services = ApiJson::array();
-  for (const std::string& stack : stacks) {
-    const container::StackSpec& spec = state.stacks.at(stack).spec;
-    for (const auto& [key, service] : spec.services) {
-      if (!std::ranges::binary_search(cluster_networks_of(spec, stack, service), name)) continue;
-      services.push_back(network_member_json(state, health, name, {stack, key}));
-    }
-  }
-  return {{"name", name},
-          {"subnet", text_of(row.subnet)},
-          {"internal", row.is_internal},
-          {"standalone", row.is_standalone},
-          {"stacks", stacks},
-          {"free_addresses", free_addresses(state, row)},
-          {"services", std::move(services)},
-          {"docker_name", docker_network_name(name, row)}};
+  return member;
 }
 
 /// The rows of a service's instances, ordered by slot.
@@ -102,55 +82,10 @@ auto instance_range(const State& state, const ServiceKey& service) {
       state.instances.upper_bound({service.stack, service.service, ~std::uint64_t{0}}));
 }
 
-ApiJson service_ports_json(const container::ServiceSpec& service) {
-  ApiJson ports = ApiJson::array();
-  for (const container::PublishedPort& port : service.ports) {
-    ports.push_back(ApiJson{{"published", port.host_port},
-                            {"target", port.container_port},
-                            {"protocol", port.protocol},
-                            {"mode", port_mode_name(port)},
-                            {"host_ip", port.host_ip}});
-  }
-  return ports;
-}
-
-ApiJson service_row_json(const State& state, const NetworkHealth& health, const ServiceKey& key) {
-  const container::StackSpec& stack = state.stacks.at(key.stack).spec;
-  const container::ServiceSpec& service = stack.services.at(key.service);
-  ApiJson networks = ApiJson::array();
-  for (const std::string& name : cluster_networks_of(stack, key.stack, service)) {
-    networks.push_back(
-        ApiJson{{"name", name},
-                {"virtual_ip", virtual_ip_json(state.network.networks.at(name), key)},
-                {"names", service_names(stack, key, name)}});
-  }
-  const std::vector<Backend> backends = service_backends(state, health, key);
-  ApiJson list = ApiJson::array();
-  for (const Backend& backend : backends) {
-    list.push_back(ApiJson{{"instance", text_of(*backend.key)},
-                           {"node", node_name(state, backend.node)},
-                           {"state", name_of(backend.state)},
-                           {"addresses", addresses_json(*backend.addresses)},
-                           {"gets_traffic", backend.gets_traffic()}});
-  }
-  const auto [first, last] = instance_range(state, key);
-  return {{"id", key.stack + "." + key.service},
-          {"stack", key.stack},
-          {"name", key.service},
-          {"cluster_network", is_on_cluster_network(stack, service)},
-          {"endpoint_mode", service.is_dns_round_robin ? "dnsrr" : "vip"},
-          {"replicas",
-           service.is_global ? ApiJson(std::distance(first, last)) : ApiJson(service.replicas)},
-          {"healthy", count_serving(health, backends)},
-          {"networks", std::move(networks)},
-          {"ports", service_ports_json(service)},
-          {"backends", std::move(list)}};
-}
-
 }  // namespace
 
-NodeNetworkStatus node_network_status(const State& state, const NetworkHealth& health,
-                                      core::NodeId node) {
+api::NodeNetwork node_network_status(const State& state, const NetworkHealth& health,
+                                     core::NodeId node) {
   const container::NodeRow& row = state.nodes.at(node);
   const container::NodeNetwork& facts = row.facts.network;
   if (!facts.missing.empty()) return {"unsupported", facts.missing};
@@ -158,68 +93,107 @@ NodeNetworkStatus node_network_status(const State& state, const NetworkHealth& h
     return {"unknown", "the node has not yet checked its host for the cluster network"};
   }
   if (health.is_fenced(node)) {
-    return {"fenced", row.is_reachable ? health.problem(node)
-                                       : "the node is unreachable, so the other nodes drop its "
-                                         "container traffic"};
+    return {"fenced",
+            unless_empty(row.is_reachable ? health.problem(node)
+                                          : "the node is unreachable, so the other nodes drop its "
+                                            "container traffic")};
   }
   if (!row.is_reachable) return {"down", "the node has shut down"};
   // A silent node also stops responding through the tunnel, which is then not the cause.
   if (state.network.suspects.contains(node)) return {"suspect", "the node missed two probes"};
   if (!health.problem(node).empty()) return {"down", health.problem(node)};
   if (!row.facts.has_engine) return {"suspect", "Docker on the node is not responding"};
-  return {};
+  return {"up"};
 }
 
-ApiJson node_network_json(const State& state, const NetworkHealth& health, core::NodeId node) {
-  const NodeNetworkStatus status = node_network_status(state, health, node);
-  return {{"state", status.state}, {"problem", text_or_null(status.problem)}};
-}
-
-ApiJson network_status_json(const State& state) {
+api::NetworkStatus cluster_network_status(const State& state) {
   const NetworkHealth health(state);
-  ApiJson nodes = ApiJson::array();
-  for (const auto& [id, row] : state.nodes) nodes.push_back(tunnel_node_json(state, health, id));
-  ApiJson warnings = network_warnings(state);
+  api::Strings warnings = warnings_of(network_problems(state));
   for (const std::string& warning : range_warnings(state)) warnings.push_back(warning);
   for (const std::string& warning : discovery_warnings(state)) warnings.push_back(warning);
-  return {{"enabled", state.network.settings.is_enabled},
-          {"mtu", tunnel_mtu(state)},
-          {"floating_ip", floating_ip_json(state)},
-          {"nodes", std::move(nodes)},
-          {"warnings", std::move(warnings)}};
+  api::NetworkStatus status{.enabled = state.network.settings.is_enabled,
+                            .mtu = tunnel_mtu(state),
+                            .floating_ip = floating_ip_status(state),
+                            .warnings = std::move(warnings)};
+  for (const auto& [id, row] : state.nodes) status.nodes.push_back(tunnel_node(state, health, id));
+  return status;
 }
 
-ApiJson networks_json(const State& state) {
+api::NetworkList list_networks(const State& state) {
   const NetworkHealth health(state);
-  ApiJson list = ApiJson::array();
+  api::NetworkList list;
   for (const auto& [name, row] : state.network.networks) {
-    list.push_back(network_row_json(state, health, name));
+    list.networks.push_back(describe_network(state, health, name));
   }
-  return {{"networks", std::move(list)}};
+  return list;
 }
 
-std::optional<ApiJson> network_json(const State& state, const std::string& name) {
-  if (!state.network.networks.contains(name)) return std::nullopt;
-  return network_row_json(state, NetworkHealth(state), name);
-}
-
-ApiJson services_json(const State& state) {
-  const NetworkHealth health(state);
-  ApiJson list = ApiJson::array();
-  for (const auto& [stack, row] : state.stacks) {
-    for (const auto& [name, service] : row.spec.services) {
-      list.push_back(service_row_json(state, health, {stack, name}));
+api::Network describe_network(const State& state, const NetworkHealth& health,
+                              const std::string& name) {
+  const container::NetworkRow& row = state.network.networks.at(name);
+  api::Network network{.name = name,
+                       .subnet = text_of(row.subnet),
+                       .internal = row.is_internal,
+                       .standalone = row.is_standalone,
+                       .stacks = stacks_on(state, name),
+                       .free_addresses = free_addresses(state, row),
+                       .docker_name = docker_network_name(name, row)};
+  for (const std::string& stack : network.stacks) {
+    const container::StackSpec& spec = state.stacks.at(stack).spec;
+    for (const auto& [key, service] : spec.services) {
+      if (!std::ranges::binary_search(cluster_networks_of(spec, stack, service), name)) continue;
+      network.services.push_back(network_member(state, health, name, {stack, key}));
     }
   }
-  return {{"services", std::move(list)}};
+  return network;
 }
 
-std::optional<ApiJson> service_json(const State& state, const std::string& id) {
-  const std::size_t dot = id.find('.');  // Only the service's name can contain dots.
-  if (dot == std::string::npos) return std::nullopt;
-  const ServiceKey key{id.substr(0, dot), id.substr(dot + 1)};
-  if (find_spec(state, {key.stack, key.service, 0}) == nullptr) return std::nullopt;
-  return service_row_json(state, NetworkHealth(state), key);
+api::ServiceList list_services(const State& state) {
+  const NetworkHealth health(state);
+  api::ServiceList list;
+  for (const auto& [stack, row] : state.stacks) {
+    for (const auto& [name, service] : row.spec.services) {
+      list.services.push_back(describe_service(state, health, {stack, name}));
+    }
+  }
+  return list;
+}
+
+api::Service describe_service(const State& state, const NetworkHealth& health,
+                              const ServiceKey& key) {
+  const container::StackSpec& stack = state.stacks.at(key.stack).spec;
+  const container::ServiceSpec& spec = stack.services.at(key.service);
+  const std::vector<Backend> backends = service_backends(state, health, key);
+  const auto [first, last] = instance_range(state, key);
+  api::Service service{.id = key.stack + "." + key.service,
+                       .stack = key.stack,
+                       .name = key.service,
+                       .cluster_network = is_on_cluster_network(stack, spec),
+                       .endpoint_mode = spec.is_dns_round_robin ? "dnsrr" : "vip",
+                       .replicas = spec.is_global
+                                       ? static_cast<std::uint64_t>(std::distance(first, last))
+                                       : spec.replicas,
+                       .healthy = count_serving(health, backends)};
+  for (const std::string& name : cluster_networks_of(stack, key.stack, spec)) {
+    service.networks.push_back({.name = name,
+                                .virtual_ip = virtual_ip_text(state.network.networks.at(name), key),
+                                .names = service_names(stack, key, name)});
+  }
+  for (const container::PublishedPort& port : spec.ports) {
+    service.ports.push_back({.published = port.host_port,
+                             .target = port.container_port,
+                             .protocol = port.protocol,
+                             .mode = port_mode_name(port),
+                             .host_ip = port.host_ip});
+  }
+  for (const Backend& backend : backends) {
+    service.backends.push_back({.instance = text_of(*backend.key),
+                                .node = node_name(state, backend.node),
+                                .state = name_of(backend.state),
+                                .addresses = address_texts(*backend.addresses),
+                                .gets_traffic = backend.gets_traffic()});
+  }
+  return service;
 }
 
 std::vector<Backend> service_backends(const State& state, const NetworkHealth& health,
@@ -250,10 +224,10 @@ std::size_t count_serving(const NetworkHealth& health, const std::vector<Backend
   }));
 }
 
-ApiJson addresses_json(const container::Addresses& addresses) {
-  ApiJson json = ApiJson::object();
-  for (const auto& [network, address] : addresses) json[network] = ipv4_text(address);
-  return json;
+std::map<std::string, std::string> address_texts(const container::Addresses& addresses) {
+  std::map<std::string, std::string> texts;
+  for (const auto& [network, address] : addresses) texts[network] = ipv4_text(address);
+  return texts;
 }
 
 const char* port_mode_name(const container::PublishedPort& port) {

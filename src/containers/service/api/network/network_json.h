@@ -1,10 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "containers/model/api/network.h"
 #include "containers/model/network/backends.h"
 #include "containers/service/api/json/view_json.h"
 
@@ -12,30 +13,21 @@ namespace drivers {
 
 // The API's responses about the cluster network (docs/reference/container-api.md). Pure.
 
-/// The condition of one node's part of the cluster network.
-struct NodeNetworkStatus {
-  const char* state = "up";  // up, down, fenced, suspect, unsupported or unknown.
-  std::string problem = {};  // Empty if the state is up.
-};
+api::NodeNetwork node_network_status(const container::State& state,
+                                     const container::NetworkHealth& health, core::NodeId node);
 
-NodeNetworkStatus node_network_status(const container::State& state,
-                                      const container::NetworkHealth& health, core::NodeId node);
+api::NetworkStatus cluster_network_status(const container::State& state);
 
-/// `{state, problem}`.
-ApiJson node_network_json(const container::State& state, const container::NetworkHealth& health,
-                          core::NodeId node);
-
-/// `GET /v1/network`.
-ApiJson network_status_json(const container::State& state);
-
-ApiJson networks_json(const container::State& state);
-/// None: there is no such cluster network.
-std::optional<ApiJson> network_json(const container::State& state, const std::string& name);
+api::NetworkList list_networks(const container::State& state);
+/// The network must exist.
+api::Network describe_network(const container::State& state, const container::NetworkHealth& health,
+                              const std::string& name);
 
 /// The services of all stacks, including those that do not use the cluster network.
-ApiJson services_json(const container::State& state);
-/// `id` is STACK.SERVICE. None: there is no such service.
-std::optional<ApiJson> service_json(const container::State& state, const std::string& id);
+api::ServiceList list_services(const container::State& state);
+/// The service must exist.
+api::Service describe_service(const container::State& state, const container::NetworkHealth& health,
+                              const container::ServiceKey& key);
 
 /// The backends of any service. Outside the cluster network, these are its placed instances, and
 /// the running ones count as serving.
@@ -47,8 +39,7 @@ std::vector<container::Backend> service_backends(const container::State& state,
 std::size_t count_serving(const container::NetworkHealth& health,
                           const std::vector<container::Backend>& backends);
 
-/// `{NETWORK: ADDRESS}`.
-ApiJson addresses_json(const container::Addresses& addresses);
+std::map<std::string, std::string> address_texts(const container::Addresses& addresses);
 
 /// `ingress` or `host`.
 const char* port_mode_name(const container::PublishedPort& port);

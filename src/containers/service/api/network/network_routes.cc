@@ -20,14 +20,15 @@ using core::fail;
 
 constexpr int kMaxSettingsAttempts = 5;  // An attempt fails only if another change succeeded.
 
-core::Result<ApiJson> or_not_found(std::optional<ApiJson> json, std::string message) {
-  if (!json) return fail(Errc::not_found, std::move(message));
-  return std::move(*json);
-}
-
 std::string no_such_network(const std::string& name) {
   return fmt::format("network '{}' does not exist; `clouduler network ls` lists the networks",
                      name);
+}
+
+core::Result<api::Network> existing_network(const container::State& state,
+                                            const std::string& name) {
+  if (!state.network.networks.contains(name)) return fail(Errc::not_found, no_such_network(name));
+  return describe_network(state, container::NetworkHealth(state), name);
 }
 
 core::Result<std::string> discovery_network_in(const ApiMoment& now, const ApiCall& call) {
@@ -87,15 +88,19 @@ core::Result<void> check_remove(const container::State& state, const std::string
 
 }  // namespace
 
-core::Result<ApiJson> show_network(const ApiMoment& now, const ApiCall& call) {
-  return or_not_found(network_json(*now.view, call.name), no_such_network(call.name));
+core::Result<api::Network> show_network(const ApiMoment& now, const ApiCall& call) {
+  return existing_network(*now.view, call.name);
 }
 
-core::Result<ApiJson> show_service(const ApiMoment& now, const ApiCall& call) {
-  return or_not_found(service_json(*now.view, call.name),
-                      fmt::format("service '{}' does not exist; use an ID of the form "
-                                  "STACK.SERVICE from `clouduler service ls`",
-                                  call.name));
+core::Result<api::Service> show_service(const ApiMoment& now, const ApiCall& call) {
+  const std::size_t dot = call.name.find('.');  // Only the service's name can contain dots.
+  const container::ServiceKey key{call.name.substr(0, dot), call.name.substr(dot + 1)};
+  if (dot == std::string::npos || find_spec(*now.view, {key.stack, key.service, 0}) == nullptr) {
+    return fail(Errc::not_found, fmt::format("service '{}' does not exist; use an ID of the form "
+                                             "STACK.SERVICE from `clouduler service ls`",
+                                             call.name));
+  }
+  return describe_service(*now.view, container::NetworkHealth(*now.view), key);
 }
 
 core::Result<ApiJson> show_traefik_config(const ApiMoment& now, const ApiCall& call) {
@@ -103,22 +108,24 @@ core::Result<ApiJson> show_traefik_config(const ApiMoment& now, const ApiCall& c
   return traefik_config(*now.view, network);
 }
 
-core::Result<ApiJson> show_prometheus_targets(const ApiMoment& now, const ApiCall& call) {
+core::Result<std::vector<api::TargetGroup>> show_prometheus_targets(const ApiMoment& now,
+                                                                    const ApiCall& call) {
   TRY(const std::string network, discovery_network_in(now, call));
   return prometheus_targets(*now.view, network);
 }
 
-ApiTask set_network_settings(ApiCall& call) {
+ports::Task<core::Result<api::NetworkSettings>> set_network_settings(
+    ApiCall& call, api::NetworkSettingsChange change) {
   for (int attempt = 1;; ++attempt) {
     const container::StatePtr view = call.service.view();
     CO_TRY_VOID(view->cluster.require(container::feature::kClusterNetwork));
-    CO_TRY(const auto settings, read_network_settings(*view, call.body));
+    CO_TRY(const auto settings, read_network_settings(*view, change));
     const container::SetNetworkSettings command{.settings = settings,
                                                 .seen = view->network.settings_version,
                                                 .at_ms = call.timers.wall_now()};
     CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
     if (outcome.holds()) {
-      co_return changed_network_settings_json(*call.service.view(), view->network.settings);
+      co_return changed_network_settings(*call.service.view(), view->network.settings);
     }
     if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxSettingsAttempts) {
       co_return tl::unexpected(refusal(outcome.verdict, "the network settings"));
@@ -126,22 +133,20 @@ ApiTask set_network_settings(ApiCall& call) {
   }
 }
 
-ApiTask create_cluster_network(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {"internal"}));
-  const ApiJson internal = call.body.value("internal", ApiJson(false));
-  if (!internal.is_boolean()) co_return fail(Errc::invalid, "'internal' must be true or false");
+ports::Task<core::Result<api::Network>> create_cluster_network(ApiCall& call,
+                                                               api::NewNetwork request) {
   const container::CreateNetwork command{
-      .name = call.name, .is_internal = internal.get<bool>(), .at_ms = call.timers.wall_now()};
+      .name = call.name, .is_internal = request.internal, .at_ms = call.timers.wall_now()};
   CO_TRY_VOID(check_create(*call.service.view(), call.name, command.is_internal));
   CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
   if (!outcome.holds()) {
     CO_TRY_VOID(check_create(*call.service.view(), call.name, command.is_internal));
     co_return tl::unexpected(refusal(outcome.verdict, "network " + call.name));
   }
-  co_return or_not_found(network_json(*call.service.view(), call.name), no_such_network(call.name));
+  co_return existing_network(*call.service.view(), call.name);
 }
 
-ApiTask remove_cluster_network(ApiCall& call) {
+ports::Task<core::Result<api::Removed>> remove_cluster_network(ApiCall& call) {
   CO_TRY_VOID(check_remove(*call.service.view(), call.name));
   const container::RemoveNetwork command{.name = call.name, .at_ms = call.timers.wall_now()};
   CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
@@ -149,7 +154,7 @@ ApiTask remove_cluster_network(ApiCall& call) {
     CO_TRY_VOID(check_remove(*call.service.view(), call.name));
     co_return tl::unexpected(refusal(outcome.verdict, "network " + call.name));
   }
-  co_return ApiJson{{"removed", call.name}};
+  co_return api::Removed{call.name};
 }
 
 }  // namespace drivers

@@ -9,7 +9,6 @@
 #include "base/core/encoding/number.h"
 #include "containers/model/network/host_routes.h"
 #include "containers/model/network/network_settings.h"
-#include "containers/service/api/asked.h"
 
 namespace drivers {
 namespace {
@@ -26,7 +25,6 @@ const char* store_setting(NetworkSettings& settings, const std::string& name,
     if (text != "true" && text != "false") return "true or false";
     settings.is_enabled = text == "true";
   } else if (name == "port_mode") {
-    if (text != "ingress" && text != "host") return "ingress or host";
     settings.is_ingress_default = text == "ingress";
   } else if (name == "range") {
     const auto range = container::parse_subnet(text);
@@ -99,29 +97,26 @@ std::vector<std::string> notes_on_change(const container::State& state,
 
 }  // namespace
 
-ApiJson network_settings_json(const container::State& state) {
+api::NetworkSettings network_settings(const container::State& state) {
   const NetworkSettings& settings = state.network.settings;
-  return {
-      {"enabled", settings.is_enabled},
-      {"port_mode", settings.is_ingress_default ? "ingress" : "host"},
-      {"range", text_of(settings.range)},
-      {"subnet_prefix", settings.subnet_prefix},
-      {"tunnel_port", settings.tunnel_port},
-      {"mtu", settings.mtu == 0 ? ApiJson("auto") : ApiJson(settings.mtu)},
-      {"floating_ip", settings.floating_ip == 0 ? "" : container::ipv4_text(settings.floating_ip)},
-      {"warnings", range_warnings(state)}};
+  api::NetworkSettings message{
+      .enabled = settings.is_enabled,
+      .port_mode = settings.is_ingress_default ? "ingress" : "host",
+      .range = text_of(settings.range),
+      .subnet_prefix = settings.subnet_prefix,
+      .tunnel_port = settings.tunnel_port,
+      .mtu = std::uint64_t{settings.mtu},
+      .floating_ip = settings.floating_ip == 0 ? "" : container::ipv4_text(settings.floating_ip),
+      .warnings = range_warnings(state)};
+  if (settings.mtu == 0) message.mtu.emplace<1>("auto");
+  return message;
 }
 
 core::Result<NetworkSettings> read_network_settings(const container::State& state,
-                                                    const ApiJson& request) {
-  TRY_VOID(check_names(request, {"enabled", "port_mode", "range", "subnet_prefix", "tunnel_port",
-                                 "mtu", "floating_ip"}));
+                                                    const api::NetworkSettingsChange& change) {
   NetworkSettings settings = state.network.settings;
-  for (const auto& [name, value] : request.items()) {
-    if (value.is_structured()) {
-      return core::fail(core::Errc::invalid,
-                        fmt::format("network.{} must be a string, a number or a boolean", name));
-    }
+  const ApiJson values = core::json_of(change);
+  for (const auto& [name, value] : values.items()) {
     const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
     if (text.size() > kMaxSettingLength) {
       return core::fail(core::Errc::invalid, fmt::format("network.{} is longer than {} characters",
@@ -132,23 +127,23 @@ core::Result<NetworkSettings> read_network_settings(const container::State& stat
                         fmt::format("network.{} '{}' must be {}", name, text, expected));
     }
   }
-  if (!request.contains("subnet_prefix")) TRY_VOID(check_range_holds_subnet(settings));
+  if (!change.subnet_prefix) TRY_VOID(check_range_holds_subnet(settings));
   TRY_VOID(check(settings));
   TRY_VOID(check_against_routes(state, settings));
   return settings;
 }
 
-ApiJson changed_network_settings_json(const container::State& state,
-                                      const NetworkSettings& before) {
-  ApiJson json = network_settings_json(state);
+api::NetworkSettings changed_network_settings(const container::State& state,
+                                              const NetworkSettings& before) {
+  api::NetworkSettings message = network_settings(state);
   const bool is_turned_on = state.network.settings.is_enabled && !before.is_enabled;
   for (const auto& [id, node] : state.nodes) {
     if (!is_turned_on || node.facts.network.missing.empty()) continue;
-    json["warnings"].push_back(fmt::format("node {} cannot use the cluster network: {}", node.name,
+    message.warnings.push_back(fmt::format("node {} cannot use the cluster network: {}", node.name,
                                            node.facts.network.missing));
   }
-  json["notes"] = notes_on_change(state, before);
-  return json;
+  message.notes = notes_on_change(state, before);
+  return message;
 }
 
 std::vector<std::string> range_warnings(const container::State& state) {

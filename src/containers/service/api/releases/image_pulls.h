@@ -4,17 +4,14 @@
 #include <vector>
 
 #include "base/ports/timers.h"
+#include "containers/model/api/deploys.h"
 #include "containers/model/schedule/image_needs.h"
 #include "containers/service/service.h"
 
 namespace drivers {
 
 struct PullOutcome {
-  struct Pending {
-    std::string image;
-    std::string node;
-  };
-  std::vector<Pending> pending;       // Pulls that were still under way at the deadline.
+  std::vector<api::Pull> pending;     // Pulls that were still under way at the deadline.
   std::vector<std::string> warnings;  // For nodes that could not be asked.
 };
 

@@ -6,69 +6,71 @@
 #include "containers/model/release/spec_changes.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/rollout/rollout.h"
+#include "containers/service/api/names.h"
 
 namespace drivers {
 namespace {
 
-ApiJson version_json(const container::StackVersion& version, bool is_current,
-                     const container::Words& changes) {
-  ApiJson images = ApiJson::object();
+api::StackVersion version_message(const container::StackVersion& version, bool is_current,
+                                  container::Words changes) {
+  container::Texts images;
   for (const auto& [name, service] : version.spec.services) images[name] = service.image;
   const container::DeployCause& cause = version.cause;
   const bool restores = cause.restores != core::Index{};
-  return ApiJson{{"version", core::raw(version.version)},
-                 {"current", is_current},
-                 {"deployed_at", time_json(version.deployed_ms)},
-                 {"cause", name_of(cause.kind)},
-                 {"restores", restores ? ApiJson(core::raw(cause.restores)) : ApiJson(nullptr)},
-                 {"service", text_or_null(cause.service)},
-                 {"images", std::move(images)},
-                 {"changes", changes}};
+  return {.version = core::raw(version.version),
+          .current = is_current,
+          .deployed_at = time_text(version.deployed_ms),
+          .cause = name_of(cause.kind),
+          .restores = restores ? std::optional(core::raw(cause.restores)) : std::nullopt,
+          .service = unless_empty(cause.service),
+          .images = std::move(images),
+          .changes = std::move(changes)};
 }
 
 }  // namespace
 
-std::optional<ApiJson> history_json(const container::State& state, const std::string& stack,
-                                    const container::SecretBox& secrets) {
-  const auto found = state.stacks.find(stack);
-  if (found == state.stacks.end()) return std::nullopt;
+core::Result<api::StackHistory> show_stack_history(const ApiMoment& now, const ApiCall& call) {
+  const auto found = now.view->stacks.find(call.name);
+  if (found == now.view->stacks.end()) return no_such("stack", call.name);
   const container::StackRow& row = found->second;
   const container::StackVersion current = current_version(row);
-  ApiJson versions = ApiJson::array();
+  api::StackHistory history{.name = call.name};
   const container::StackVersion* newer = &current;
   for (auto older = row.history.rbegin(); older != row.history.rend(); ++older) {
-    versions.push_back(
-        version_json(*newer, newer == &current, version_changes(secrets, stack, **older, *newer)));
+    history.versions.push_back(
+        version_message(*newer, newer == &current,
+                        version_changes(call.options.secrets, call.name, **older, *newer)));
     newer = &**older;
   }
-  versions.push_back(version_json(*newer, newer == &current, {}));
-  return ApiJson{{"name", stack}, {"versions", std::move(versions)}};
+  history.versions.push_back(version_message(*newer, newer == &current, {}));
+  return history;
 }
 
-ApiJson instance_ids_json(const std::vector<container::InstanceKey>& instances) {
-  ApiJson ids = ApiJson::array();
+api::Strings instance_ids(const std::vector<container::InstanceKey>& instances) {
+  api::Strings ids;
   for (const container::InstanceKey& key : instances) ids.push_back(text_of(key));
   return ids;
 }
 
-ApiJson forecast_json(const std::vector<container::ServiceForecast>& forecasts,
-                      const container::Words& unbuilt) {
-  ApiJson list = ApiJson::array();
+std::vector<api::ServiceForecast> service_forecasts(
+    const std::vector<container::ServiceForecast>& forecasts, const container::Words& unbuilt) {
+  std::vector<api::ServiceForecast> list;
   for (const container::ServiceForecast& forecast : forecasts) {
-    const bool restarts = !forecast.restarts.empty();
-    const char* order = forecast.is_start_first ? "start-first" : "stop-first";
-    list.push_back(
-        ApiJson{{"name", forecast.service},
-                {"action", name_of(forecast.action)},
-                {"instances_before", forecast.instances_before},
-                {"instances_after", forecast.instances_after},
-                {"settings", forecast.settings},
-                {"restarts", instance_ids_json(forecast.restarts)},
-                {"failed", instance_ids_json(forecast.retries)},
-                {"order", text_or_null(restarts ? order : "")},
-                {"stop_first_reason", text_or_null(restarts ? forecast.stop_first_reason : "")},
-                {"parallelism", restarts ? ApiJson(forecast.at_once) : ApiJson(nullptr)},
-                {"unbuilt", std::ranges::find(unbuilt, forecast.service) != unbuilt.end()}});
+    list.push_back({.name = forecast.service,
+                    .action = name_of(forecast.action),
+                    .instances_before = forecast.instances_before,
+                    .instances_after = forecast.instances_after,
+                    .settings = forecast.settings,
+                    .restarts = instance_ids(forecast.restarts),
+                    .failed = instance_ids(forecast.retries),
+                    .order = std::nullopt,
+                    .stop_first_reason = std::nullopt,
+                    .parallelism = std::nullopt,
+                    .unbuilt = std::ranges::find(unbuilt, forecast.service) != unbuilt.end()});
+    if (forecast.restarts.empty()) continue;
+    list.back().order.emplace(forecast.is_start_first ? "start-first" : "stop-first");
+    list.back().stop_first_reason = unless_empty(forecast.stop_first_reason);
+    list.back().parallelism = forecast.at_once;
   }
   return list;
 }

@@ -1,23 +1,19 @@
 #pragma once
 
-#include <optional>
-#include <string>
 #include <vector>
 
+#include "containers/model/api/deploys.h"
 #include "containers/model/release/deploy_forecast.h"
-#include "containers/service/api/json/view_json.h"
+#include "containers/service/api/api_call.h"
 
 namespace drivers {
 
-/// The stack's versions, newest first; none if the stack does not exist.
-std::optional<ApiJson> history_json(const container::State& state, const std::string& stack,
-                                    const container::SecretBox& secrets);
+core::Result<api::StackHistory> show_stack_history(const ApiMoment& now, const ApiCall& call);
 
-/// The `services` of a dry run. `unbuilt`: as in DryRunOptions.
-ApiJson forecast_json(const std::vector<container::ServiceForecast>& forecasts,
-                      const container::Words& unbuilt);
+/// The `services` of a dry run. `unbuilt` is the request's field.
+std::vector<api::ServiceForecast> service_forecasts(
+    const std::vector<container::ServiceForecast>& forecasts, const container::Words& unbuilt);
 
-/// The names of the instances, as a list.
-ApiJson instance_ids_json(const std::vector<container::InstanceKey>& instances);
+api::Strings instance_ids(const std::vector<container::InstanceKey>& instances);
 
 }  // namespace drivers

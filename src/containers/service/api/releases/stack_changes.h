@@ -1,14 +1,19 @@
 #pragma once
 
+#include <variant>
+
+#include "containers/model/api/operations.h"
 #include "containers/service/api/api_call.h"
 
 namespace drivers {
 
-// Handlers that create a version of a stack or restart a service. api_routes.cc describes each.
+// Handlers that create a version of a stack. api_routes.cc describes each.
 
-core::Result<ApiTask> deploy_stack(ApiCall& call);
-core::Result<ApiTask> scale_service(ApiCall& call);
-core::Result<ApiTask> roll_back_stack(ApiCall& call);
-ApiTask restart_service(ApiCall& call);
+using RollbackResponse = std::variant<api::RollbackResult, api::RollbackPreview>;
+
+/// Reads an api::Deploy.
+core::Result<ports::Task<core::Result<api::DeployResult>>> deploy_stack(ApiCall& call);
+ports::Task<core::Result<api::ServiceScaled>> scale_service(ApiCall& call, api::Scale request);
+ports::Task<core::Result<RollbackResponse>> roll_back_stack(ApiCall& call, api::Rollback request);
 
 }  // namespace drivers

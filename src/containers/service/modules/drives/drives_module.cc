@@ -1,12 +1,15 @@
 #include "containers/service/modules/drives/drives_module.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <chrono>
 
-#include "base/core/encoding/codec.h"
 #include "containers/model/drives/mount_plan.h"
 #include "containers/model/drives/mounts.h"
+#include "containers/model/health/problem_kinds.h"
 #include "containers/model/placement/drives.h"
+#include "containers/service/api/names.h"
 #include "containers/service/modules/node_poll.h"
 
 namespace drivers {
@@ -46,49 +49,63 @@ DriveStatuses logged_drives(const container::NodeRow& node, const core::Error& e
   return statuses;
 }
 
-ApiJson mount_json(const container::State& state, core::NodeId node, const std::string& drive,
-                   const DriveStatus& status, bool has_responded) {
+api::DriveMount drive_mount(const container::State& state, core::NodeId node,
+                            const std::string& drive, const DriveStatus& status,
+                            bool has_responded) {
   const container::MountRow& row = mount_of(state, node, drive);
   const bool has_size = status.responds() && status.total_bytes != 0;
-  return {{"node", state.nodes.at(node).name},
-          {"state", mount_state_name(row.phase, status.state, has_responded)},
-          {"free_bytes", has_size ? ApiJson(status.free_bytes) : ApiJson()},
-          {"total_bytes", has_size ? ApiJson(status.total_bytes) : ApiJson()},
-          {"client", row.client},
-          {"problem", mount_problem(state, node, drive, status)}};
+  return {.node = state.nodes.at(node).name,
+          .state = mount_state_name(row.phase, status.state, has_responded),
+          .free_bytes = has_size ? std::optional(status.free_bytes) : std::nullopt,
+          .total_bytes = has_size ? std::optional(status.total_bytes) : std::nullopt,
+          .client = row.client,
+          .problem = mount_problem(state, node, drive, status)};
 }
 
-ApiJson drives_json(const container::State& state, const NodeResponses& responses) {
-  std::map<std::string, ApiJson> drives;
-  for (const auto& [id, response] : responses) {
-    const auto received =
-        response ? core::decoded<DriveStatuses>(*response) : tl::unexpected(response.error());
+api::DriveList drive_list(const container::State& state,
+                          const NodeReplies<DriveStatuses>& replies) {
+  std::map<std::string, api::Drive> drives;
+  for (const auto& [id, received] : replies) {
     const DriveStatuses statuses =
         received ? *received : logged_drives(state.nodes.at(id), received.error());
     for (const auto& [name, status] : statuses) {
-      ApiJson& drive = drives[name];
-      if (drive.is_null()) {
-        drive = {{"name", name},
-                 {"replicated", status.is_replicated || state.drive_ids.contains(name)},
-                 {"default", state.default_drive == name},
-                 {"fence", can_be_fenced(state, name) ? "command" : "none"}};
-      }
-      if (status.is_managed) drive["fence"] = "cephfs";
-      drive["nodes"].push_back(mount_json(state, id, name, status, received.has_value()));
+      const api::Drive first{.name = name,
+                             .replicated = status.is_replicated || state.drive_ids.contains(name),
+                             .default_ = state.default_drive == name,
+                             .fence = can_be_fenced(state, name) ? "command" : "none"};
+      api::Drive& drive = drives.try_emplace(name, first).first->second;
+      if (status.is_managed) drive.fence = "cephfs";
+      drive.nodes.push_back(drive_mount(state, id, name, status, received.has_value()));
     }
   }
-  ApiJson list = ApiJson::array();
-  for (auto& [name, drive] : drives) list.push_back(std::move(drive));
-  return {{"drives", std::move(list)}};
+  api::DriveList list;
+  for (auto& [name, drive] : drives) list.drives.push_back(std::move(drive));
+  return list;
 }
 
 }  // namespace
 
-ports::Task<core::Result<ApiJson>> DrivesModule::list() {
+ports::Task<core::Result<api::DriveList>> DrivesModule::list() {
   const container::StatePtr view = context_.service.view();
-  const NodeResponses responses = co_await poll_nodes(
-      context_, member_ids(*view), NodeRequest::drives, std::string(), kDriveListTimeout);
-  co_return drives_json(*view, responses);
+  const auto replies =
+      co_await poll_nodes(context_, member_ids(*view), DrivesRequest(), kDriveListTimeout);
+  co_return drive_list(*view, replies);
+}
+
+cluster::Problems DrivesModule::find_problems() {
+  constexpr std::uint64_t kLowSpaceShare = 10;
+  const std::string self = node_name(*context_.service.view(), context_.service.status().self);
+  cluster::Problems found;
+  for (const auto& [name, status] : drives_.statuses()) {
+    if (!status.responds() || status.free_bytes >= status.total_bytes / kLowSpaceShare) continue;
+    const std::string drive =
+        status.is_replicated ? name : fmt::format("{} on node {}", name, self);
+    auto& low = add(found, container::problem::kDriveLow,
+                    status.is_replicated ? name : fmt::format("{}/{}", self, name),
+                    fmt::format("drive {} has less than a tenth of its space left", drive));
+    if (status.state == DriveState::full) low.severity = cluster::Severity::critical;
+  }
+  return found;
 }
 
 std::vector<Sample> DrivesModule::samples() const {

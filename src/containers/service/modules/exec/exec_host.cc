@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "base/core/encoding/codec.h"
 #include "base/drivers/on_exit.h"
 
 namespace drivers {
@@ -30,6 +29,14 @@ core::Result<void> check_exec_allowed(const ContainerService& service) {
 ExecHost::ExecHost(Context context, ports::ExecRunner& runner)
     : context_(std::move(context)), runner_(runner), opened_(context_.logic) {}
 
+void ExecHost::serve(NodeRequests& requests) {
+  requests.handle(this, &ExecHost::open);
+  requests.handle(this, &ExecHost::attach);
+  requests.handle(this, &ExecHost::read);
+  requests.handle(this, &ExecHost::send);
+  requests.handle(this, &ExecHost::close);
+}
+
 core::Result<std::string> ExecHost::container_of(const container::Run& run) const {
   for (const container::Found& found : context_.containers()) {
     if (found.run == run && found.may_run()) return found.id;
@@ -40,7 +47,7 @@ core::Result<std::string> ExecHost::container_of(const container::Run& run) cons
                   text_of(run.instance), own_node_name(context_.service)));
 }
 
-ports::Task<core::Result<std::string>> ExecHost::open(core::NodeId from, ExecOpen request) {
+ports::Task<core::Result<std::uint64_t>> ExecHost::open(core::NodeId from, ExecOpen request) {
   CO_TRY_VOID(check_exec_allowed(context_.service));
   CO_TRY(std::string id, container_of(request.run));
   if (session_count() >= kMaxSessions) {
@@ -55,7 +62,7 @@ ports::Task<core::Result<std::string>> ExecHost::open(core::NodeId from, ExecOpe
   co_return add_session(from, std::move(process), request.options);
 }
 
-ports::Task<core::Result<std::string>> ExecHost::attach(core::NodeId from, ExecAttach request) {
+ports::Task<core::Result<std::uint64_t>> ExecHost::attach(core::NodeId from, ExecAttach request) {
   CO_TRY_VOID(check_exec_allowed(context_.service));
   std::string id;
   for (const container::Found& found : context_.containers()) {
@@ -76,8 +83,8 @@ ports::Task<core::Result<std::string>> ExecHost::attach(core::NodeId from, ExecA
   co_return add_session(from, std::move(process), request.options);
 }
 
-std::string ExecHost::add_session(core::NodeId from, std::unique_ptr<ports::ExecProcess> process,
-                                  const container::ExecOptions& options) {
+std::uint64_t ExecHost::add_session(core::NodeId from, std::unique_ptr<ports::ExecProcess> process,
+                                    const container::ExecOptions& options) {
   const auto session =
       std::make_shared<ExecSession>(context_.logic, context_.timers, std::move(process), options);
   // Random, so that a request from before a restart of this node matches no session.
@@ -85,7 +92,7 @@ std::string ExecHost::add_session(core::NodeId from, std::unique_ptr<ports::Exec
   sessions_.emplace(Key(from, number), session);
   session->start();
   opened_.notify_all();
-  return core::encoded(number);
+  return number;
 }
 
 core::Result<std::shared_ptr<ExecSession>> ExecHost::find(core::NodeId from,
@@ -95,27 +102,20 @@ core::Result<std::shared_ptr<ExecSession>> ExecHost::find(core::NodeId from,
   return core::fail(core::Errc::unknown, "the exec session has expired, or its node restarted");
 }
 
-ports::Task<core::Result<std::string>> ExecHost::receive(core::NodeId from, std::string message) {
-  CO_TRY(ExecMessage request, core::decoded<ExecMessage>(message));
-  if (auto* opening = std::get_if<ExecOpen>(&request)) {
-    co_return co_await open(from, std::move(*opening));
-  }
-  if (auto* attaching = std::get_if<ExecAttach>(&request)) {
-    co_return co_await attach(from, std::move(*attaching));
-  }
-  if (const auto* reading = std::get_if<ExecRead>(&request)) {
-    CO_TRY(const auto session, find(from, reading->session));
-    CO_TRY(const ExecFrames frames, co_await session->read());
-    co_return core::encoded(frames);
-  }
-  if (auto* sending = std::get_if<ExecSend>(&request)) {
-    CO_TRY(const auto session, find(from, sending->session));
-    CO_TRY(const bool is_taken, co_await session->send(std::move(sending->frame)));
-    co_return core::encoded(is_taken);
-  }
-  const auto closed = sessions_.extract(Key(from, std::get<ExecClose>(request).session));
+ports::Task<core::Result<ExecFrames>> ExecHost::read(core::NodeId from, ExecRead request) {
+  CO_TRY(const auto session, find(from, request.session));
+  co_return co_await session->read();
+}
+
+ports::Task<core::Result<bool>> ExecHost::send(core::NodeId from, ExecSend request) {
+  CO_TRY(const auto session, find(from, request.session));
+  co_return co_await session->send(std::move(request.frame));
+}
+
+core::Result<void> ExecHost::close(core::NodeId from, ExecClose request) {
+  const auto closed = sessions_.extract(Key(from, request.session));
   if (closed) closed.mapped()->close();
-  co_return std::string();
+  return {};
 }
 
 void ExecHost::tick() {

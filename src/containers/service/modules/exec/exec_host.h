@@ -30,8 +30,8 @@ class ExecHost {
 
   ExecHost(Context context, ports::ExecRunner& runner);
 
-  /// Handles an encoded ExecMessage. A session belongs to the node that opened it.
-  ports::Task<core::Result<std::string>> receive(core::NodeId from, std::string message);
+  /// Serves the exec requests. A session belongs to the node that opened it.
+  void serve(NodeRequests& requests);
 
   /// Closes abandoned sessions, and all sessions when it is cancelled.
   ports::Task<void> run();
@@ -41,11 +41,14 @@ class ExecHost {
  private:
   using Key = std::pair<core::NodeId, std::uint64_t>;
 
-  ports::Task<core::Result<std::string>> open(core::NodeId from, ExecOpen request);
-  ports::Task<core::Result<std::string>> attach(core::NodeId from, ExecAttach request);
-  /// Returns the encoded ID of the new session.
-  std::string add_session(core::NodeId from, std::unique_ptr<ports::ExecProcess> process,
-                          const container::ExecOptions& options);
+  ports::Task<core::Result<std::uint64_t>> open(core::NodeId from, ExecOpen request);
+  ports::Task<core::Result<std::uint64_t>> attach(core::NodeId from, ExecAttach request);
+  ports::Task<core::Result<ExecFrames>> read(core::NodeId from, ExecRead request);
+  ports::Task<core::Result<bool>> send(core::NodeId from, ExecSend request);
+  core::Result<void> close(core::NodeId from, ExecClose request);
+  /// Returns the ID of the new session.
+  std::uint64_t add_session(core::NodeId from, std::unique_ptr<ports::ExecProcess> process,
+                            const container::ExecOptions& options);
   core::Result<std::string> container_of(const container::Run& run) const;
   core::Result<std::shared_ptr<ExecSession>> find(core::NodeId from, std::uint64_t id) const;
   void tick();

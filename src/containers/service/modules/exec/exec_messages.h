@@ -3,51 +3,58 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
-#include <variant>
 
 #include "base/core/time.h"
 #include "containers/model/exec/exec_frame.h"
 #include "containers/model/state/instance_key.h"
+#include "containers/service/node_call.h"
 
 namespace drivers {
 
 // Messages between the node that has the client's connection and the node that has the container.
-// Fields and alternatives are only ever appended. No request is retried after an error, because its
-// data may have been delivered.
+// No request is retried after an error, because its data may have been delivered.
 
-/// The response is the session's ID.
+/// The reply is the session's ID.
 struct ExecOpen {
   container::Run run;
   container::ExecOptions options;
+  using Reply = std::uint64_t;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::exec, 0};
 };
 
-/// A long poll. The response is an ExecFrames.
+struct ExecFrames {
+  std::string bytes;  // Whole frames for the client.
+  bool is_last = false;
+};
+
+/// A long poll.
 struct ExecRead {
   std::uint64_t session = 0;
+  using Reply = ExecFrames;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::exec, 1};
 };
 
-/// A long poll. The response is false if the command has not read its earlier input yet; then the
+/// A long poll. The reply is false if the command has not read its earlier input yet; then the
 /// frame must be sent again.
 struct ExecSend {
   std::uint64_t session = 0;
   container::ExecFrame frame;
+  using Reply = bool;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::exec, 2};
 };
 
 struct ExecClose {
   std::uint64_t session = 0;
+  using Reply = void;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::exec, 3};
 };
 
 /// Like ExecOpen, for the container of a one-off run that awaits a client.
 struct ExecAttach {
   container::Run run;
   container::ExecOptions options;
-};
-
-using ExecMessage = std::variant<ExecOpen, ExecRead, ExecSend, ExecClose, ExecAttach>;
-
-struct ExecFrames {
-  std::string bytes;  // Whole frames for the client.
-  bool is_last = false;
+  using Reply = std::uint64_t;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::exec, 4};
 };
 
 /// A long poll returns after this time at the latest.

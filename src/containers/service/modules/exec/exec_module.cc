@@ -5,7 +5,6 @@
 #include <boost/asio/this_coro.hpp>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/drivers/access/caller.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/ports/concurrency.h"
@@ -41,9 +40,7 @@ ExecModule::ExecModule(ModuleContext context, std::unique_ptr<ports::ExecRunner>
       host_({context_.logic, context_.timers, context_.random, context_.service,
              context_.containers, context_.set_attached},
             *runner_) {
-  context_.requests.handle(NodeRequest::exec, [this](core::NodeId from, std::string message) {
-    return host_.receive(from, std::move(message));
-  });
+  host_.serve(context_.requests);
 }
 
 std::vector<Sample> ExecModule::samples() const {
@@ -96,8 +93,8 @@ ports::Task<core::Result<RemoteExec>> ExecModule::open(std::string caller, std::
   CO_TRY_VOID(check_exec_allowed(context_.service));
   const container::StatePtr view = context_.service.view();
   CO_TRY(const container::Run run, find_placed_run(*view, instance));
-  ExecMessage message = ExecOpen{.run = run, .options = std::move(options)};
-  co_return co_await request_session(view, run, std::move(message));
+  const ExecOpen request{.run = run, .options = std::move(options)};
+  co_return co_await request_session(view, run, encode_request(request));
 }
 
 ports::Task<core::Result<RemoteExec>> ExecModule::attach(std::string caller, std::string instance,
@@ -113,22 +110,21 @@ ports::Task<core::Result<RemoteExec>> ExecModule::attach(std::string caller, std
   context_.log_line(fmt::format("audit: {} requested attach to {}", caller, text_of(run.instance)));
   const container::ExecOptions options{
       .command = {}, .has_stdin = service.has_stdin, .has_terminal = service.has_tty, .size = size};
-  ExecMessage message = ExecAttach{.run = run, .options = options};
-  co_return co_await request_session(view, run, std::move(message));
+  const ExecAttach request{.run = run, .options = options};
+  co_return co_await request_session(view, run, encode_request(request));
 }
 
 ports::Task<core::Result<RemoteExec>> ExecModule::request_session(container::StatePtr view,
                                                                   container::Run run,
-                                                                  ExecMessage message) {
+                                                                  NodeMessage request) {
   const core::NodeId node = view->instances.at(run.instance).node;
   RemoteExec remote{.node = node, .node_name = view->nodes.at(node).name};
-  auto response = co_await context_.requests.send(remote.node, NodeRequest::exec,
-                                                  core::encoded(message), kExecOpenTimeout);
+  auto response =
+      co_await context_.requests.send(remote.node, std::move(request), kExecOpenTimeout);
   if (!response && response.error().code == core::Errc::unknown) {
     response.error().context += "; the command may have started";
   }
-  if (!response) co_return tl::unexpected(response.error());
-  CO_TRY(remote.session, core::decoded<std::uint64_t>(*response));
+  CO_TRY(remote.session, ports::decode_reply<ExecOpen::Reply>(response));
   co_return remote;
 }
 

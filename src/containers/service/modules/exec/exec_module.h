@@ -38,7 +38,7 @@ class ExecModule final : public Module {
   ports::Task<core::Result<RemoteExec>> attach(std::string caller, std::string instance,
                                                container::TerminalSize size);
   ports::Task<core::Result<RemoteExec>> request_session(container::StatePtr view,
-                                                        container::Run run, ExecMessage message);
+                                                        container::Run run, NodeMessage request);
 
   const ModuleContext context_;
   const std::unique_ptr<ports::ExecRunner> runner_;

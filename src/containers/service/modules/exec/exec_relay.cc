@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 
 namespace drivers {
@@ -32,9 +31,8 @@ ports::Task<void> ExecRelay::run() {
   while (!has_input_ended_) co_await input_ended_.wait();
 }
 
-ports::Task<core::Result<std::string>> ExecRelay::request(ExecMessage message) {
-  auto sending = context_.requests.send(remote_.node, NodeRequest::exec, core::encoded(message),
-                                        kExecRequestTimeout);
+ports::Task<core::Result<std::string>> ExecRelay::send(NodeMessage request) {
+  auto sending = context_.requests.send(remote_.node, std::move(request), kExecRequestTimeout);
   auto response = co_await ports::run_on(context_.logic, std::move(sending));
   if (!response && response.error().code != core::Errc::invalid) {
     co_return core::fail(core::Errc::unknown,
@@ -52,16 +50,8 @@ ports::Task<bool> ExecRelay::write(std::string bytes) {
 
 ports::Task<void> ExecRelay::close_remote() {
   if (std::exchange(is_remote_closed_, true)) co_return;
-  ExecMessage message = ExecClose{remote_.session};
-  co_await request(std::move(message));  // If this fails, the session expires.
-}
-
-ports::Task<core::Result<ExecFrames>> ExecRelay::read_remote() {
-  ExecMessage message = ExecRead{remote_.session};
-  const auto response = co_await request(std::move(message));
-  if (input_error_) co_return tl::unexpected(*input_error_);
-  if (!response) co_return tl::unexpected(response.error());
-  co_return core::decoded<ExecFrames>(*response);
+  const ExecClose request{remote_.session};
+  co_await call(request);  // If this fails, the session expires.
 }
 
 ports::Task<void> ExecRelay::relay_output() {
@@ -73,7 +63,9 @@ ports::Task<void> ExecRelay::relay_output() {
     const bool is_sent = co_await write(std::move(frames.bytes));
     if (!is_sent) client_.abort();
     if (!is_sent || frames.is_last) co_return;
-    auto next = co_await read_remote();
+    const ExecRead request{remote_.session};
+    auto next = co_await call(request);
+    if (input_error_) next = tl::unexpected(*input_error_);
     if (next) {
       frames = std::move(*next);
     } else {
@@ -86,11 +78,10 @@ ports::Task<core::Result<void>> ExecRelay::forward_frames() {
   for (;;) {
     CO_TRY(auto frame, reader_.next());
     if (!frame) co_return core::Result<void>();
-    const ExecMessage message = ExecSend{remote_.session, std::move(*frame)};
+    const ExecSend request{remote_.session, std::move(*frame)};
     bool is_taken = false;
     while (!is_taken && !is_remote_closed_) {
-      CO_TRY(const std::string response, co_await request(message));
-      CO_TRY(is_taken, core::decoded<bool>(response));
+      CO_TRY(is_taken, co_await call(request));
     }
   }
 }

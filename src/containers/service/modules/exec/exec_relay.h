@@ -31,8 +31,11 @@ class ExecRelay {
   ports::Task<void> relay_output();
   ports::Task<void> relay_input();
   ports::Task<core::Result<void>> forward_frames();
-  ports::Task<core::Result<ExecFrames>> read_remote();
-  ports::Task<core::Result<std::string>> request(ExecMessage message);
+  ports::Task<core::Result<std::string>> send(NodeMessage request);
+  template <class Request, class Reply = typename Request::Reply>
+  ports::Task<core::Result<Reply>> call(const Request& request) {
+    return ports::decode_reply<Reply>(send(encode_request(request)));
+  }
   ports::Task<bool> write(std::string bytes);
   ports::Task<void> close_remote();
 

@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <limits>
-
 #include "base/drivers/http/json_answer.h"
+#include "containers/model/api/monitoring.h"
 #include "containers/model/exec/exec_frame.h"
 #include "containers/service/api/asked.h"
 
@@ -18,32 +17,6 @@ bool is_own_host(std::string_view host, const IsOwnName& is_own_name) {
   if (name.empty()) return false;
   if (name.find_first_not_of("0123456789.") == std::string::npos) return true;
   return core::equal_without_case(name, "localhost") || is_own_name(name);
-}
-
-tl::unexpected<core::Error> wrong_exec_field(const char* name, const char* expected) {
-  return core::fail(core::Errc::invalid, fmt::format("'{}' must be {}", name, expected));
-}
-
-core::Result<std::vector<std::string>> exec_words(const ApiJson& body, const char* name) {
-  if (!body.contains(name)) return std::vector<std::string>();
-  const ApiJson& words = body[name];
-  if (!is_text_list(words)) return wrong_exec_field(name, "an array of strings");
-  return words.get<std::vector<std::string>>();
-}
-
-core::Result<bool> exec_switch(const ApiJson& body, const char* name) {
-  if (!body.contains(name)) return false;
-  if (!body[name].is_boolean()) return wrong_exec_field(name, "true or false");
-  return body[name].get<bool>();
-}
-
-core::Result<std::uint16_t> exec_dimension(const ApiJson& body, const char* name) {
-  if (!body.contains(name)) return 0;
-  if (!body[name].is_number_unsigned() ||
-      body[name].get<std::uint64_t>() > std::numeric_limits<std::uint16_t>::max()) {
-    return wrong_exec_field(name, "a number from 0 to 65535");
-  }
-  return body[name].get<std::uint16_t>();
 }
 
 std::string ascii_json(const ApiJson& json) {
@@ -79,30 +52,22 @@ std::optional<core::HttpResponse> refuse_exec_upgrade(const core::HttpRequest& r
 
 core::Result<container::ExecOptions> parse_exec_body(const std::string& body) {
   TRY(const ApiJson json, body_object(body));
-  TRY_VOID(
-      check_names(json, {"command", "env", "user", "workdir", "stdin", "tty", "rows", "columns"}));
-  container::ExecOptions options;
-  TRY(options.command, exec_words(json, "command"));
-  TRY(options.env, exec_words(json, "env"));
-  TRY(const auto user, text_in(json, "user"));
-  TRY(const auto workdir, text_in(json, "workdir"));
-  options.user = user.value_or("");
-  options.workdir = workdir.value_or("");
-  TRY(options.has_stdin, exec_switch(json, "stdin"));
-  TRY(options.has_terminal, exec_switch(json, "tty"));
-  TRY(options.size.rows, exec_dimension(json, "rows"));
-  TRY(options.size.columns, exec_dimension(json, "columns"));
+  TRY(api::ExecRequest request, core::read_request<api::ExecRequest>(json));
+  container::ExecOptions options{.command = std::move(request.command),
+                                 .env = std::move(request.env),
+                                 .user = std::move(request.user),
+                                 .workdir = std::move(request.workdir),
+                                 .has_stdin = request.stdin_,
+                                 .has_terminal = request.tty,
+                                 .size = {request.size.rows, request.size.columns}};
   TRY_VOID(container::check_exec_options(options));
   return options;
 }
 
 core::Result<container::TerminalSize> parse_attach_body(const std::string& body) {
   TRY(const ApiJson json, body_object(body));
-  TRY_VOID(check_names(json, {"rows", "columns"}));
-  container::TerminalSize size;
-  TRY(size.rows, exec_dimension(json, "rows"));
-  TRY(size.columns, exec_dimension(json, "columns"));
-  return size;
+  TRY(const api::TerminalSize size, core::read_request<api::TerminalSize>(json));
+  return container::TerminalSize{size.rows, size.columns};
 }
 
 std::string exec_audit_line(const std::string& caller, const std::string& instance,

@@ -18,10 +18,14 @@ class DiskWatch {
   /// Measures the disks once. A disk that cannot be measured keeps its last state.
   ports::Task<void> check();
 
+  /// A disk of Docker's that will soon be full.
+  cluster::Problems problems() const;
+
  private:
   const ModuleContext& context_;
   ports::LocalImages& images_;
   bool is_docker_full_ = false;
+  bool is_docker_low_ = false;
   bool is_log_full_ = false;
 };
 

@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "containers/model/images/sent_image.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
@@ -41,22 +40,14 @@ ImageExchange::ImageExchange(const ModuleContext& context, ports::ImageArchives&
       ledger_(ledger),
       fetches_(context.logic, context.timers),
       saves_(context.logic, context.timers) {
-  context_.requests.handle(NodeRequest::images,
-                           [this](NodeId, std::string bytes) { return respond(std::move(bytes)); });
-}
-
-Task<Result<ImageExchange::Response>> ImageExchange::request(NodeId node, Request message) {
-  const core::Time timeout = message.wants_chunk ? kPeerChunkTimeout : kImageCheckTimeout;
-  CO_TRY(const std::string bytes, co_await context_.requests.send(node, NodeRequest::images,
-                                                                  core::encoded(message), timeout));
-  co_return core::decoded<Response>(bytes);
+  context_.requests.handle(this, &ImageExchange::respond);
 }
 
 Task<std::vector<NodeId>> ImageExchange::holders(std::string id) {
   const Request message{.id = std::move(id)};
   TaskGroup<NodeId, Result<Response>> checks(context_.logic);
   for (const NodeId node : container::image_hosts(*context_.service.view())) {
-    checks.start(node, request(node, message));
+    checks.start(node, context_.requests.call(node, message, kImageCheckTimeout));
   }
   const auto responses = co_await checks.results();
   std::vector<NodeId> found;
@@ -98,7 +89,7 @@ Task<Result<void>> ImageExchange::fetch_from_any(std::string id) {
 /// Waits while the source saves the image, and retries a request that got no response.
 Task<Result<ImageExchange::Response>> ImageExchange::read_chunk(NodeId node, Request message) {
   for (int failures = 0;;) {
-    auto response = co_await request(node, message);
+    auto response = co_await context_.requests.call(node, message, kPeerChunkTimeout);
     if (response && response->size > 0) co_return response;
     if (response) continue;
     const Errc code = response.error().code;
@@ -133,25 +124,24 @@ Task<Result<void>> ImageExchange::load(std::string id, ports::ImageArchivePtr ar
   co_return co_await ledger_.add(name, download);
 }
 
-Task<Result<std::string>> ImageExchange::respond(std::string bytes) {
-  CO_TRY(const Request message, core::decoded<Request>(bytes));
+Task<Result<ImageExchange::Response>> ImageExchange::respond(Request message) {
   const std::string id = message.id;
   CO_TRY_VOID(container::check_image_id(id));
   Response response{.has_image = true};
   if (!message.wants_chunk) {
     CO_TRY(response.has_image, co_await ledger_.use(sent_image_name(id)));
-    co_return core::encoded(response);
+    co_return response;
   }
   if (!exports_.contains(id)) {
     const SharedJobs::Work work = [this, id] { return save(id); };
     CO_TRY_VOID(co_await saves_.wait(id, work, kSaveWait));
-    if (!exports_.contains(id)) co_return core::encoded(response);
+    if (!exports_.contains(id)) co_return response;
   }
   exports_.at(id).read_at = context_.timers.now();
   const ports::ImageArchivePtr archive = exports_.at(id).archive;
   response.size = archive->size();
   CO_TRY(response.chunk, co_await archive->read(message.offset, kPeerChunkBytes));
-  co_return core::encoded(response);
+  co_return response;
 }
 
 Task<Result<void>> ImageExchange::save(std::string id) {

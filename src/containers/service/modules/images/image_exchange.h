@@ -32,16 +32,17 @@ class ImageExchange {
   /// Deletes the archives that no node has read recently.
   void expire();
 
-  /// Sent between nodes: fields are only ever appended.
-  struct Request {
-    std::string id;
-    bool wants_chunk = false;  // Otherwise it only checks for the image.
-    std::uint64_t offset = 0;
-  };
   struct Response {
     bool has_image = false;
     std::uint64_t size = 0;  // Of the archive; 0 while it is being saved.
     std::string chunk = {};
+  };
+  struct Request {
+    std::string id;
+    bool wants_chunk = false;  // Otherwise it only checks for the image.
+    std::uint64_t offset = 0;
+    using Reply = Response;
+    static constexpr NodeCall<> kCall{NodeRequest::images};
   };
 
  private:
@@ -50,11 +51,10 @@ class ImageExchange {
     core::Time read_at{};
   };
 
-  ports::Task<core::Result<Response>> request(core::NodeId node, Request message);
   ports::Task<core::Result<void>> fetch_from_any(std::string id);
   ports::Task<core::Result<void>> fetch_from(core::NodeId node, std::string id);
   ports::Task<core::Result<Response>> read_chunk(core::NodeId node, Request message);
-  ports::Task<core::Result<std::string>> respond(std::string bytes);
+  ports::Task<core::Result<Response>> respond(Request message);
   ports::Task<core::Result<void>> save(std::string id);
 
   const ModuleContext& context_;

@@ -27,20 +27,18 @@ constexpr int kMaxFailedPolls = 3;
 
 }  // namespace
 
-Task<Result<ApiJson>> ImageUploads::describe(std::string id) {
+Task<Result<api::SentImage>> ImageUploads::describe(std::string id) {
   CO_TRY_VOID(container::check_image_id(id));
   std::vector<NodeId> holders = co_await exchange_.holders(id);
   std::ranges::sort(holders);
-  ApiJson json = ApiJson::object();
-  json["id"] = id;
-  json["nodes"] = ApiJson::array();
+  api::SentImage image{.id = id};
   for (const NodeId node : holders) {
-    json["nodes"].push_back(node_name(*context_.service.view(), node));
+    image.nodes.push_back(node_name(*context_.service.view(), node));
   }
-  co_return json;
+  co_return image;
 }
 
-Task<Result<ApiJson>> ImageUploads::begin(std::string id, std::uint64_t size) {
+Task<Result<api::ImageUpload>> ImageUploads::begin(std::string id, std::uint64_t size) {
   CO_TRY_VOID(container::check_image_id(id));
   if (size == 0 || size > container::kMaxImageArchiveBytes) {
     co_return core::fail(Errc::invalid, fmt::format("size {} must be from 1 to {} bytes (32 GiB)",
@@ -56,10 +54,7 @@ Task<Result<ApiJson>> ImageUploads::begin(std::string id, std::uint64_t size) {
   }
   const std::string upload = fmt::format("{:016x}", context_.random.next());
   uploads_[upload] = {.id = id, .archive = std::move(archive), .written_at = context_.timers.now()};
-  ApiJson json = ApiJson::object();
-  json["upload"] = upload;
-  json["max_chunk_bytes"] = container::kMaxImageChunkBytes;
-  co_return json;
+  co_return api::ImageUpload{.upload = upload, .max_chunk_bytes = container::kMaxImageChunkBytes};
 }
 
 Result<ImageUploads::Upload*> ImageUploads::find(const std::string& upload) {
@@ -71,8 +66,8 @@ Result<ImageUploads::Upload*> ImageUploads::find(const std::string& upload) {
                                 upload));
 }
 
-Task<Result<ApiJson>> ImageUploads::write(std::string upload, std::uint64_t offset,
-                                          std::string bytes) {
+Task<Result<api::ImageChunkStored>> ImageUploads::write(std::string upload, std::uint64_t offset,
+                                                        std::string bytes) {
   CO_TRY(Upload * state, find(upload));
   const ports::ImageArchivePtr archive = state->archive;
   const std::uint64_t end = offset + bytes.size();
@@ -89,18 +84,15 @@ Task<Result<ApiJson>> ImageUploads::write(std::string upload, std::uint64_t offs
   CO_TRY(state, find(upload));
   state->received = std::max(state->received, end);
   state->written_at = context_.timers.now();
-  ApiJson json = ApiJson::object();
-  json["received"] = state->received;
-  co_return json;
+  co_return api::ImageChunkStored{.received = state->received};
 }
 
-Task<Result<ApiJson>> ImageUploads::distribute(std::string id, std::string upload) {
+Task<Result<api::DistributedImage>> ImageUploads::distribute(std::string id, std::string upload) {
   CO_TRY_VOID(container::check_image_id(id));
   const SharedJobs::Work work = [this, id, upload] { return load_and_copy(id, upload); };
   CO_TRY(const bool is_ready, co_await jobs_.wait(id + upload, work, kDistributeWait));
-  CO_TRY(ApiJson json, co_await describe(id));
-  json["ready"] = is_ready;
-  co_return json;
+  CO_TRY(api::SentImage image, co_await describe(id));
+  co_return api::DistributedImage{.image = std::move(image), .ready = is_ready};
 }
 
 Task<Result<void>> ImageUploads::load(std::string id, std::string upload) {

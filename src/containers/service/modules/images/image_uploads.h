@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "containers/service/api/json/view_json.h"
+#include "containers/model/api/images.h"
 #include "containers/service/modules/images/image_exchange.h"
 
 namespace drivers {
@@ -21,18 +21,18 @@ class ImageUploads {
         jobs_(context.logic, context.timers) {}
 
   /// The nodes that have the image.
-  ports::Task<core::Result<ApiJson>> describe(std::string id);
+  ports::Task<core::Result<api::SentImage>> describe(std::string id);
 
   /// Starts an upload of `size` bytes.
-  ports::Task<core::Result<ApiJson>> begin(std::string id, std::uint64_t size);
+  ports::Task<core::Result<api::ImageUpload>> begin(std::string id, std::uint64_t size);
 
   /// Stores a chunk. A chunk may be repeated, but may not leave a gap.
-  ports::Task<core::Result<ApiJson>> write(std::string upload, std::uint64_t offset,
-                                           std::string bytes);
+  ports::Task<core::Result<api::ImageChunkStored>> write(std::string upload, std::uint64_t offset,
+                                                         std::string bytes);
 
   /// Loads the upload, unless `upload` is empty, and copies the image until enough nodes have it.
   /// Waits a few seconds; the client repeats the request until `ready` is true.
-  ports::Task<core::Result<ApiJson>> distribute(std::string id, std::string upload);
+  ports::Task<core::Result<api::DistributedImage>> distribute(std::string id, std::string upload);
 
   /// Deletes abandoned uploads.
   void expire();

@@ -8,7 +8,6 @@
 
 #include "base/core/encoding/base64.h"
 #include "containers/model/images/sent_image.h"
-#include "containers/service/api/asked.h"
 
 namespace drivers {
 
@@ -19,22 +18,6 @@ using ports::Task;
 namespace {
 
 constexpr core::Time kImageUpkeepInterval = std::chrono::seconds(10);
-
-Result<std::uint64_t> byte_count_in(const ApiJson& body, const char* name) {
-  const auto field = body.find(name);
-  if (field != body.end() && field->is_number_unsigned()) return field->get<std::uint64_t>();
-  return core::fail(Errc::invalid, fmt::format("'{}' must be a number of bytes", name));
-}
-
-Result<std::string> chunk_in(const ApiJson& body) {
-  const auto field = body.find("base64");
-  if (field != body.end() && field->is_string()) {
-    if (auto bytes = core::decode_base64(field->get_ref<const std::string&>())) {
-      return std::move(*bytes);
-    }
-  }
-  return core::fail(Errc::invalid, "'base64' must be a string in padded Base64");
-}
 
 }  // namespace
 
@@ -83,37 +66,11 @@ Task<void> ImagesModule::run() {
   }
 }
 
-Result<ApiTask> log_in_to_registry(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  return call.options.modules.images->logins().login(call.name, body);
-}
-
-Result<ApiTask> log_out_of_registry(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {}));
-  return call.options.modules.images->logins().logout(call.name);
-}
-
-Result<ApiTask> begin_image_upload(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {"size"}));
-  TRY(const std::uint64_t size, byte_count_in(body, "size"));
-  return call.options.modules.images->uploads().begin(call.name, size);
-}
-
-Result<ApiTask> write_image_chunk(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {"offset", "base64"}));
-  TRY(const std::uint64_t offset, byte_count_in(body, "offset"));
-  TRY(std::string chunk, chunk_in(body));
-  return call.options.modules.images->uploads().write(call.name, offset, std::move(chunk));
-}
-
-Result<ApiTask> distribute_image(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {"upload"}));
-  TRY(const auto upload, text_in(body, "upload"));
-  return call.options.modules.images->uploads().distribute(call.name, upload.value_or(""));
+Result<Task<Result<api::ImageChunkStored>>> write_image_chunk(ApiCall& call,
+                                                              api::ImageChunk chunk) {
+  auto bytes = core::decode_base64(chunk.base64);
+  if (!bytes) return core::fail(Errc::invalid, "'base64' must be a string in padded Base64");
+  return call.options.modules.images->uploads().write(call.name, chunk.offset, std::move(*bytes));
 }
 
 }  // namespace drivers

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "containers/service/api/api_call.h"
 #include "containers/service/modules/images/disk_watch.h"
@@ -24,6 +25,7 @@ class ImagesModule final : public Module {
   ImagesModule(ModuleContext context, ImagePorts image_ports, container::CleanupPolicy policy);
 
   ports::Task<void> run() override;
+  cluster::Problems find_problems() override { return disks_.problems(); }
 
   /// Replaces ContainerEngine::pull() for the node: gets a sent image from another node and any
   /// other image from its registry, and records the image for the clean-up.
@@ -43,17 +45,30 @@ class ImagesModule final : public Module {
   RegistryLogins logins_;
 };
 
-core::Result<ApiTask> log_in_to_registry(ApiCall& call);
-core::Result<ApiTask> log_out_of_registry(ApiCall& call);
-core::Result<ApiTask> begin_image_upload(ApiCall& call);
-core::Result<ApiTask> write_image_chunk(ApiCall& call);
-core::Result<ApiTask> distribute_image(ApiCall& call);
+core::Result<ports::Task<core::Result<api::ImageChunkStored>>> write_image_chunk(
+    ApiCall& call, api::ImageChunk chunk);
 
-inline ApiTask show_image(ApiCall& call) {
+inline auto log_in_to_registry(ApiCall& call, api::NewRegistryLogin request) {
+  return call.options.modules.images->logins().login(call.name, std::move(request));
+}
+
+inline auto log_out_of_registry(ApiCall& call, http::NoFields /*request*/) {
+  return call.options.modules.images->logins().logout(call.name);
+}
+
+inline auto begin_image_upload(ApiCall& call, api::NewImageUpload request) {
+  return call.options.modules.images->uploads().begin(call.name, request.size);
+}
+
+inline auto distribute_image(ApiCall& call, api::ImageDistribution request) {
+  return call.options.modules.images->uploads().distribute(call.name, std::move(request.upload));
+}
+
+inline auto show_image(ApiCall& call) {
   return call.options.modules.images->uploads().describe(call.name);
 }
 
-inline ApiTask list_registry_logins(ApiCall& call) {
+inline auto list_registry_logins(ApiCall& call) {
   return call.options.modules.images->logins().list();
 }
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "containers/model/registry/registry_name.h"
-#include "containers/service/api/asked.h"
+#include "containers/service/api/json/view_json.h"
 
 namespace drivers {
 
@@ -20,16 +20,11 @@ constexpr std::size_t kMaxUsernameBytes = 256;
 constexpr std::size_t kMaxPasswordBytes = 16 << 10;  // Cloud registries use long tokens.
 
 Result<ports::RegistryCredentials> credentials_in(const std::string& registry,
-                                                  const ApiJson& body) {
+                                                  api::NewRegistryLogin request) {
   ports::RegistryCredentials credentials;
   TRY(credentials.registry, container::registry_name(registry));
-  TRY_VOID(check_names(body, {"username", "password"}));
-  const auto text = [&body](const char* name) {
-    const auto field = body.find(name);
-    return field != body.end() && field->is_string() ? field->get<std::string>() : std::string();
-  };
-  credentials.username = text("username");
-  credentials.password = text("password");
+  credentials.username = std::move(request.username);
+  credentials.password = std::move(request.password);
   const auto is_forbidden = [](unsigned char c) { return c < ' ' || c == ':' || c == 0x7F; };
   if (credentials.username.empty() || credentials.username.size() > kMaxUsernameBytes ||
       std::ranges::any_of(credentials.username, is_forbidden)) {
@@ -44,26 +39,26 @@ Result<ports::RegistryCredentials> credentials_in(const std::string& registry,
   return credentials;
 }
 
-ApiJson login_json(const std::string& registry, const container::RegistryLogin& login) {
-  return ApiJson{{"registry", registry},
-                 {"username", login.username},
-                 {"changed_at", time_json(login.changed_ms)}};
+api::RegistryLogin login_message(const std::string& registry,
+                                 const container::RegistryLogin& login) {
+  return {
+      .registry = registry, .username = login.username, .changed_at = time_text(login.changed_ms)};
 }
 
 }  // namespace
 
-Task<Result<ApiJson>> RegistryLogins::list() {
+Task<Result<api::RegistryLoginList>> RegistryLogins::list() {
   const container::StatePtr view = context_.service.view();
-  ApiJson json = ApiJson::object();
-  json["registries"] = ApiJson::array();
+  api::RegistryLoginList list;
   for (const auto& [registry, stored] : view->logins) {
-    json["registries"].push_back(login_json(registry, stored));
+    list.registries.push_back(login_message(registry, stored));
   }
-  co_return json;
+  co_return list;
 }
 
-Task<Result<ApiJson>> RegistryLogins::login(std::string registry, ApiJson body) {
-  CO_TRY(const ports::RegistryCredentials given, credentials_in(registry, body));
+Task<Result<api::RegistryLogin>> RegistryLogins::login(std::string registry,
+                                                       api::NewRegistryLogin request) {
+  CO_TRY(const ports::RegistryCredentials given, credentials_in(registry, std::move(request)));
   const auto verified = co_await check_.verify(given);
   if (!verified) {
     co_return core::fail(Errc::conflict,
@@ -78,13 +73,13 @@ Task<Result<ApiJson>> RegistryLogins::login(std::string registry, ApiJson body) 
   command.login.changed_ms = context_.timers.wall_now();
   const container::Command proposed = command;
   CO_TRY(const cmdlog::Outcome outcome, co_await context_.service.propose(proposed));
-  if (outcome.holds()) co_return login_json(command.registry, command.login);
+  if (outcome.holds()) co_return login_message(command.registry, command.login);
   co_return core::fail(Errc::conflict,
                        "the cluster cannot store more logins; remove one with `clouduler registry "
                        "logout`");
 }
 
-Task<Result<ApiJson>> RegistryLogins::logout(std::string registry) {
+Task<Result<api::RegistryLogout>> RegistryLogins::logout(std::string registry) {
   container::RemoveRegistryLogin command;
   CO_TRY(command.registry, container::registry_name(registry));
   command.at_ms = context_.timers.wall_now();
@@ -96,9 +91,7 @@ Task<Result<ApiJson>> RegistryLogins::logout(std::string registry) {
                                      "lists its logins",
                                      command.registry));
   }
-  ApiJson json = ApiJson::object();
-  json["registry"] = command.registry;
-  co_return json;
+  co_return api::RegistryLogout{.registry = command.registry};
 }
 
 std::optional<ports::RegistryCredentials> RegistryLogins::credentials(

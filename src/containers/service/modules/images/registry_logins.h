@@ -3,8 +3,8 @@
 #include <optional>
 #include <string>
 
+#include "containers/model/api/images.h"
 #include "containers/ports/images.h"
-#include "containers/service/api/json/view_json.h"
 #include "containers/service/modules/module.h"
 
 namespace drivers {
@@ -15,11 +15,12 @@ class RegistryLogins {
   RegistryLogins(const ModuleContext& context, ports::RegistryCheck& check)
       : context_(context), check_(check) {}
 
-  ports::Task<core::Result<ApiJson>> list();
+  ports::Task<core::Result<api::RegistryLoginList>> list();
 
   /// Stores the login if the registry accepts it.
-  ports::Task<core::Result<ApiJson>> login(std::string registry, ApiJson body);
-  ports::Task<core::Result<ApiJson>> logout(std::string registry);
+  ports::Task<core::Result<api::RegistryLogin>> login(std::string registry,
+                                                      api::NewRegistryLogin request);
+  ports::Task<core::Result<api::RegistryLogout>> logout(std::string registry);
 
   /// The decrypted login for a registry; none if the cluster has none.
   std::optional<ports::RegistryCredentials> credentials(const std::string& registry) const;

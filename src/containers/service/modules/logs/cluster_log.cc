@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/service/modules/node_poll.h"
 
@@ -132,18 +131,13 @@ Task<void> ClusterLog::run_feed(std::shared_ptr<ClusterLog> log, Feed* feed) {
     co_await context.timers.sleep_until(context.timers.now() + kLogPullRetry);
   }
   if (feed->is_finished) co_return;
-  std::string closing = core::encoded(LogMessage(CloseLogs{.session = request.session}));
-  (void)co_await request_if_reachable(context, feed->node, NodeRequest::logs, std::move(closing),
-                                      kLogPullTimeout);
+  const CloseLogs closing{.session = request.session};
+  (void)co_await call_if_reachable(context, feed->node, closing, kLogPullTimeout);
 }
 
 Task<core::Result<void>> ClusterLog::pull(Feed& feed, PullLogs& request) {
   request.is_ending = is_ending_;
-  std::string message = core::encoded(LogMessage(request));
-  CO_TRY(const std::string response,
-         co_await request_if_reachable(context_, feed.node, NodeRequest::logs, std::move(message),
-                                       kLogPullTimeout));
-  CO_TRY(LogBatch batch, core::decoded<LogBatch>(response));
+  CO_TRY(LogBatch batch, co_await call_if_reachable(context_, feed.node, request, kLogPullTimeout));
   if (std::exchange(feed.is_failing, false)) {
     add_notice(feed, fmt::format("reading logs from node {} again", feed.name));
   }

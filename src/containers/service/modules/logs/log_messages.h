@@ -4,15 +4,13 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "containers/model/logs/log_cursor.h"
 #include "containers/model/state/instance_key.h"
+#include "containers/service/node_call.h"
 
 namespace drivers {
-
-// The messages of NodeRequest::logs. Fields and variant alternatives are only ever appended.
 
 /// A stack, one of its services, or one instance.
 struct LogSelector {
@@ -35,6 +33,13 @@ struct LogQuery {
 
 using LogCursors = std::map<std::string, container::LogCursor>;  // By container ID.
 
+struct LogBatch {
+  std::vector<container::LogRecord> records = {};
+  LogCursors cursors = {};    // After `records`.
+  bool is_caught_up = false;  // The node has no further records at present.
+  bool is_finished = false;   // The session is over.
+};
+
 /// Requests the next batch of a session. A node that does not know the session opens it, and
 /// continues after `cursors`. After an error the caller must use a new session, because the old one
 /// may have moved past a batch that was lost.
@@ -43,23 +48,14 @@ struct PullLogs {
   LogQuery query = {};
   LogCursors cursors = {};
   bool is_ending = false;  // No further containers will start: finish after the present ones.
-};
-
-struct LogBatch {
-  std::vector<container::LogRecord> records = {};
-  LogCursors cursors = {};    // After `records`.
-  bool is_caught_up = false;  // The node has no further records at present.
-  bool is_finished = false;   // The session is over.
+  using Reply = LogBatch;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::logs, 0};
 };
 
 struct CloseLogs {
   std::uint64_t session = 0;
-};
-
-/// Requests the log of the instance's last container that ended on the node.
-struct PreviousLogRequest {
-  container::InstanceKey instance = {};
-  std::uint32_t lines = 0;
+  using Reply = void;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::logs, 1};
 };
 
 struct PreviousLog {
@@ -67,15 +63,23 @@ struct PreviousLog {
   std::string text = {};
 };
 
-using LogMessage = std::variant<PullLogs, CloseLogs, PreviousLogRequest>;
+/// Requests the log of the instance's last container that ended on the node.
+struct PreviousLogRequest {
+  container::InstanceKey instance = {};
+  std::uint32_t lines = 0;
+  using Reply = PreviousLog;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::logs, 2};
+};
 
-/// The message of NodeRequest::log_text. The response is the text itself.
 struct LogTextRequest {
   container::InstanceKey instance = {};
   std::uint32_t lines = 0;
   bool exited = false;  // Earlier releases refuse a request in which this is set.
 
   static constexpr std::size_t kFieldsAtFirst = 2;
+  using Reply = std::string;
+  static constexpr bool kHasRawReply = true;
+  static constexpr NodeCall<> kCall{NodeRequest::log_text};
 };
 
 }  // namespace drivers

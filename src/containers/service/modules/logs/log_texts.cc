@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/node_poll.h"
 
@@ -49,9 +48,8 @@ ports::Task<core::Result<std::string>> read_log_text(ports::ContainerLogs& reade
 
 LogTexts::LogTexts(ModuleContext context, ExitLogs& exit_logs)
     : context_(std::move(context)), exit_logs_(exit_logs) {
-  context_.requests.handle(NodeRequest::log_text, [this](core::NodeId, std::string message) {
-    return local_current(std::move(message));
-  });
+  context_.requests.handle(this, &LogTexts::local_current);
+  context_.requests.handle(this, &LogTexts::local_previous);
 }
 
 LogTexts::Text LogTexts::current(container::InstanceKey instance, std::uint32_t lines,
@@ -61,13 +59,11 @@ LogTexts::Text LogTexts::current(container::InstanceKey instance, std::uint32_t 
     co_return core::fail(core::Errc::not_found,
                          text_of(instance) + " has not been placed on a node yet");
   }
-  std::string message = core::encoded(LogTextRequest{std::move(instance), lines, exited});
-  co_return co_await context_.requests.send(node, NodeRequest::log_text, std::move(message),
-                                            kLogTextTimeout);
+  const LogTextRequest request{std::move(instance), lines, exited};
+  co_return co_await context_.requests.call(node, request, kLogTextTimeout);
 }
 
-LogTexts::Text LogTexts::local_current(std::string message) {
-  CO_TRY(const auto request, core::decoded<LogTextRequest>(message));
+LogTexts::Text LogTexts::local_current(LogTextRequest request) {
   const std::string id = text_of(request.instance);
   const auto newest = newest_container(context_, request.instance, false);
   if (newest && (!request.exited || newest->state == container::Found::State::ended)) {
@@ -89,13 +85,10 @@ LogTexts::Text LogTexts::local_current(std::string message) {
 LogTexts::Text LogTexts::previous(container::InstanceKey instance, std::uint32_t lines) {
   const container::StatePtr view = context_.service.view();
   const PreviousLogRequest request{.instance = std::move(instance), .lines = lines};
-  auto polling = poll_nodes(context_, member_ids(*view), NodeRequest::logs,
-                            core::encoded(LogMessage(request)), kLogTextTimeout);
-  const NodeResponses responses = co_await std::move(polling);
+  auto logs = co_await poll_nodes(context_, member_ids(*view), request, kLogTextTimeout);
   std::optional<PreviousLog> newest;
   std::string problems;
-  for (const auto& [node, response] : responses) {
-    auto log = response.and_then([](const auto& body) { return core::decoded<PreviousLog>(body); });
+  for (auto& [node, log] : logs) {
     if (log && (!newest || log->epoch > newest->epoch)) newest = std::move(*log);
     if (log || log.error().code == core::Errc::not_found) continue;
     problems += fmt::format("; node {}: {}", node_name(*view, node), log.error().context);

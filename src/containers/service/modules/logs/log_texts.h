@@ -29,11 +29,9 @@ class LogTexts {
   /// The log of the last container that has ended on any node.
   Text previous(container::InstanceKey instance, std::uint32_t lines);
 
-  /// This node's response to previous().
-  ports::Task<core::Result<PreviousLog>> local_previous(PreviousLogRequest request);
-
  private:
-  Text local_current(std::string message);
+  Text local_current(LogTextRequest request);
+  ports::Task<core::Result<PreviousLog>> local_previous(PreviousLogRequest request);
 
   const ModuleContext context_;
   ExitLogs& exit_logs_;

@@ -5,9 +5,9 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/drivers/http/json_answer.h"
 #include "base/ports/concurrency.h"
+#include "containers/model/api/monitoring.h"
 #include "containers/service/api/names.h"
 
 namespace drivers {
@@ -32,17 +32,15 @@ tl::unexpected<core::Error> no_such_selection(const LogSelector& selector) {
 
 std::string ndjson_of(std::vector<ClusterLog::Line> lines) {
   std::string text;
-  ApiJson json;
   for (ClusterLog::Line& line : lines) {
-    json["time"] = container::log_time_text(line.record.time_ns);
-    json["instance"] = std::move(line.record.instance);
-    json["node"] = std::move(line.node);
-    json["stream"] = name_of(line.record.channel);
-    json["text"] = std::move(line.record.text);
-    if (line.record.is_partial) json["partial"] = true;
-    text += json.dump(-1, ' ', false, ApiJson::error_handler_t::replace);
+    const api::LogRecord record{.time = container::log_time_text(line.record.time_ns),
+                                .instance = std::move(line.record.instance),
+                                .node = std::move(line.node),
+                                .stream = name_of(line.record.channel),
+                                .text = std::move(line.record.text),
+                                .partial = line.record.is_partial};
+    text += core::json_of(record).dump(-1, ' ', false, ApiJson::error_handler_t::replace);
     text += '\n';
-    if (line.record.is_partial) json.erase("partial");
   }
   return text;
 }
@@ -53,8 +51,10 @@ LogsModule::LogsModule(ModuleContext context, ExitLogs& exit_logs)
     : context_(std::move(context)),
       texts_(context_, exit_logs),
       sessions_({.context = context_, .exit_logs = exit_logs}) {
-  context_.requests.handle(NodeRequest::logs, [this](core::NodeId from, std::string body) {
-    return on_request(from, std::move(body));
+  context_.requests.handle(&sessions_, &LogSessions::pull);
+  context_.requests.handle<CloseLogs>([this](core::NodeId from, CloseLogs request) {
+    sessions_.close(from, request.session);
+    return core::Result<void>();
   });
 }
 
@@ -135,20 +135,6 @@ Task<core::Result<std::string>> LogsModule::read_text(LogRequest request) {
   if (request.kind == LogRequest::Kind::previous)
     co_return co_await texts_.previous(instance, lines);
   co_return co_await texts_.current(instance, lines, request.kind == LogRequest::Kind::exited);
-}
-
-Task<core::Result<std::string>> LogsModule::on_request(core::NodeId from, std::string body) {
-  CO_TRY(LogMessage message, core::decoded<LogMessage>(body));
-  if (auto* pull = std::get_if<PullLogs>(&message)) {
-    CO_TRY(const LogBatch batch, co_await sessions_.pull(from, std::move(*pull)));
-    co_return core::encoded(batch);
-  }
-  if (auto* request = std::get_if<PreviousLogRequest>(&message)) {
-    CO_TRY(const PreviousLog log, co_await texts_.local_previous(std::move(*request)));
-    co_return core::encoded(log);
-  }
-  sessions_.close(from, std::get<CloseLogs>(message).session);
-  co_return std::string();
 }
 
 }  // namespace drivers

@@ -33,7 +33,6 @@ class LogsModule final : public Module {
   ports::Task<core::Result<std::shared_ptr<ClusterLog>>> open(LogRequest request);
   ports::Task<void> close(std::shared_ptr<ClusterLog> log);
   ports::Task<core::Result<std::string>> read_text(LogRequest request);
-  ports::Task<core::Result<std::string>> on_request(core::NodeId from, std::string body);
 
   ModuleContext context_;
   LogTexts texts_;

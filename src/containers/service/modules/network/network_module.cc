@@ -4,7 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/node_poll.h"
@@ -41,38 +40,33 @@ NetworkModule::NetworkModule(ModuleContext context, const NetworkKeeper& network
       network_(network),
       probe_(std::move(probe)),
       probed_(context_.logic) {
-  context_.requests.handle(NodeRequest::network_probe,
-                           [this](core::NodeId, const std::string&) { return on_probe(); });
-  context_.requests.handle(NodeRequest::ports, [this](core::NodeId, std::string body) {
-    return on_ports(std::move(body));
-  });
+  context_.requests.handle(this, &NetworkModule::on_probe);
+  context_.requests.handle(this, &NetworkModule::on_ports);
 }
 
-ApiTask NetworkModule::checks() {
+ports::Task<core::Result<api::NetworkCheckList>> NetworkModule::checks() {
   const container::StatePtr view = context_.service.view();
   std::set<core::NodeId> nodes;
   if (!view->network.networks.empty()) nodes = reachable_ids(*view);
-  auto polling = poll_nodes(context_, nodes, NodeRequest::network_probe, "", kProbeRequestTimeout);
-  const NodeResponses responses = co_await std::move(polling);
-  ApiJson list = ApiJson::array();
-  for (const auto& [node, response] : responses) {
-    auto results = response.and_then(core::decoded<std::vector<ProbeResult>>);
+  auto replies = co_await poll_nodes(context_, nodes, NetworkProbeRequest(), kProbeRequestTimeout);
+  api::NetworkCheckList list;
+  for (auto& [node, results] : replies) {
     if (!results) {
       results = std::vector<ProbeResult>{
           {"test packets", ProbeResult::Outcome::skipped, results.error().context}};
     }
     for (const ProbeResult& one : *results) {
-      list.push_back(ApiJson{{"node", node_name(*view, node)},
-                             {"step", one.step},
-                             {"result", outcome_name(one.outcome)},
-                             {"detail", one.text},
-                             {"remedy", one.remedy.empty() ? ApiJson() : ApiJson(one.remedy)}});
+      list.checks.push_back({.node = node_name(*view, node),
+                             .step = one.step,
+                             .result = outcome_name(one.outcome),
+                             .detail = one.text,
+                             .remedy = unless_empty(one.remedy)});
     }
   }
-  co_return ApiJson{{"checks", std::move(list)}};
+  co_return list;
 }
 
-ApiTask NetworkModule::stack_ports(std::string stack) {
+Task<core::Result<api::StackPorts>> NetworkModule::check_ports(std::string stack) {
   const container::StatePtr view = context_.service.view();
   if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
   const container::StackSpec& spec = view->stacks.at(stack).spec;
@@ -81,7 +75,7 @@ ApiTask NetworkModule::stack_ports(std::string stack) {
   if (!request.ports.empty() || has_assigned_ports(spec)) {
     reports = co_await ask_for_ports(view, std::move(request));
   }
-  co_return stack_ports_json(*view, stack, reports);
+  co_return stack_ports(*view, stack, reports);
 }
 
 Task<container::Words> NetworkModule::find_host_conflicts(std::string stack,
@@ -92,21 +86,16 @@ Task<container::Words> NetworkModule::find_host_conflicts(std::string stack,
   co_return host_conflict_warnings(*view, spec, reports);
 }
 
-Task<PortsReports> NetworkModule::ask_for_ports(container::StatePtr view, PortsRequest request) {
-  auto polling = poll_nodes(context_, reachable_ids(*view), NodeRequest::ports,
-                            core::encoded(request), kPortsRequestTimeout);
-  const NodeResponses responses = co_await std::move(polling);
-  PortsReports reports;
-  for (const auto& [node, response] : responses) {
-    reports.emplace(node, response.and_then(core::decoded<PortsReport>));
-  }
-  co_return reports;
+Task<PortsReports> NetworkModule::ask_for_ports(const container::StatePtr& view,
+                                                PortsRequest request) {
+  return poll_nodes(context_, reachable_ids(*view), std::move(request), kPortsRequestTimeout);
 }
 
-Task<core::Result<std::string>> NetworkModule::on_probe() {
+Task<core::Result<std::vector<ProbeResult>>> NetworkModule::on_probe(
+    NetworkProbeRequest /*request*/) {
   if (!std::exchange(is_probing_, true)) ports::spawn(context_.logic, run_probe());
   co_await probed_.wait();
-  co_return core::encoded(results_);
+  co_return results_;
 }
 
 Task<void> NetworkModule::run_probe() {
@@ -115,8 +104,7 @@ Task<void> NetworkModule::run_probe() {
   probed_.notify_all();
 }
 
-Task<core::Result<std::string>> NetworkModule::on_ports(std::string body) {
-  CO_TRY(PortsRequest request, core::decoded<PortsRequest>(body));
+Task<core::Result<PortsReport>> NetworkModule::on_ports(PortsRequest request) {
   if (network_.facts().problem.empty()) {
     CO_TRY_VOID(co_await network_.await_configured(request.index));
   }
@@ -128,7 +116,7 @@ Task<core::Result<std::string>> NetworkModule::on_ports(std::string body) {
   if (!request.ports.empty()) report.users = co_await probe_->port_users(request.ports);
   const auto containers = co_await context_.engine.list(std::string(), std::string());
   if (containers) add_containers(*context_.service.view(), request, *containers, report);
-  co_return core::encoded(report);
+  co_return report;
 }
 
 }  // namespace drivers

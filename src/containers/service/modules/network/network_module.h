@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/ports/signal.h"
+#include "containers/model/api/network.h"
 #include "containers/ports/network_probe.h"
 #include "containers/service/api/api_call.h"
 #include "containers/service/modules/module.h"
@@ -13,23 +14,27 @@
 
 namespace drivers {
 
+using NetworkProbeRequest =
+    NodeQuery<std::vector<container::ProbeResult>, NodeRequest::network_probe>;
+
 /// The routes that ask the nodes whether the network works and whether a stack's ports are open.
 class NetworkModule final : public Module {
  public:
   NetworkModule(ModuleContext context, const NetworkKeeper& network,
                 std::unique_ptr<ports::NetworkProbe> probe);
 
-  ApiTask checks();
-  ApiTask stack_ports(std::string stack);
+  ports::Task<core::Result<api::NetworkCheckList>> checks();
+  ports::Task<core::Result<api::StackPorts>> check_ports(std::string stack);
 
   /// The host_conflict_warnings() of a stack, which need not be deployed.
   ports::Task<container::Words> find_host_conflicts(std::string stack, container::StackSpec spec);
 
  private:
-  ports::Task<PortsReports> ask_for_ports(container::StatePtr view, PortsRequest request);
-  ports::Task<core::Result<std::string>> on_probe();
+  ports::Task<PortsReports> ask_for_ports(const container::StatePtr& view, PortsRequest request);
+  ports::Task<core::Result<std::vector<container::ProbeResult>>> on_probe(
+      NetworkProbeRequest request);
   ports::Task<void> run_probe();
-  ports::Task<core::Result<std::string>> on_ports(std::string body);
+  ports::Task<core::Result<PortsReport>> on_ports(PortsRequest request);
 
   ModuleContext context_;
   const NetworkKeeper& network_;
@@ -39,12 +44,12 @@ class NetworkModule final : public Module {
   ports::Signal probed_;
 };
 
-inline ApiTask show_network_checks(ApiCall& call) {
+inline ports::Task<core::Result<api::NetworkCheckList>> show_network_checks(ApiCall& call) {
   return call.options.modules.network->checks();
 }
 
-inline ApiTask show_stack_ports(ApiCall& call) {
-  return call.options.modules.network->stack_ports(call.name);
+inline ports::Task<core::Result<api::StackPorts>> show_stack_ports(ApiCall& call) {
+  return call.options.modules.network->check_ports(call.name);
 }
 
 }  // namespace drivers

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "containers/model/health/verdict.h"
 #include "containers/model/reconcile/labels.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/state/features.h"
@@ -19,62 +20,49 @@ namespace {
 
 using container::State;
 
-/// Why the ingress port is closed on a node; none: it is open.
+/// Why the ingress port is closed on a node; none: it is open. Without a `report`, the
+/// command log decides.
 std::optional<std::string> ingress_obstacle(const container::NodeRow& node,
-                                            const core::Result<PortsReport>& report,
+                                            const core::Result<PortsReport>* report,
                                             const std::string& port) {
   const container::NodeNetwork& facts = node.facts.network;
   if (!facts.missing.empty()) return facts.missing;
   if (!facts.problem.empty()) return facts.problem;
-  if (node.facts.newest_format < container::feature::kComposeParity.level) {
+  if (report == nullptr || node.facts.newest_format < container::feature::kComposeParity.level) {
     // A node of an earlier release only reports its blocked ports to the cluster.
     if (std::ranges::count(facts.blocked_ports, port) == 0) return std::nullopt;
     return "another program has the port";
   }
-  if (!report) return report.error().context;
-  if (std::ranges::count(report->open, port) > 0) return std::nullopt;
-  const auto user = report->users.find(port);
-  if (user != report->users.end()) return user->second + " has the port";
+  if (!*report) return report->error().context;
+  if (std::ranges::count((*report)->open, port) > 0) return std::nullopt;
+  const auto user = (*report)->users.find(port);
+  if (user != (*report)->users.end()) return user->second + " has the port";
   return "another program or a service in host mode has the port";
 }
 
-class PortPlaces {
- public:
-  void add(const std::string& node, const std::optional<std::string>& obstacle) {
-    if (obstacle) {
-      closed_.push_back(ApiJson{{"node", node}, {"reason", *obstacle}});
-    } else {
-      open_.push_back(node);
-    }
+void add_place(api::StackPort& port, const std::string& node, std::optional<std::string> obstacle) {
+  if (obstacle) {
+    port.closed_on.push_back({node, std::move(*obstacle)});
+  } else {
+    port.open_on.push_back(node);
   }
-
-  ApiJson json(const std::string& service, const container::PublishedPort& port) const {
-    return {{"port", host_port_text(port)},
-            {"service", service},
-            {"mode", port_mode_name(port)},
-            {"open_on", open_},
-            {"closed_on", closed_}};
-  }
-
- private:
-  ApiJson open_ = ApiJson::array();
-  ApiJson closed_ = ApiJson::array();
-};
+}
 
 /// Docker opens such a port with the container, and fails to start the container otherwise.
 void add_host_mode_places(const State& state, const container::ServiceKey& service,
                           const std::string& port, const PortsReports& reports,
-                          PortPlaces& places) {
+                          api::StackPort& places) {
   for (auto at = state.instances.lower_bound({service.stack, service.service, 0});
        at != state.instances.upper_bound({service.stack, service.service, ~std::uint64_t{0}});
        ++at) {
     const container::InstanceRow& row = at->second;
     const auto report = reports.find(row.node);
     if (row.seen.state == container::RunState::running) {
-      places.add(node_name(state, row.node), std::nullopt);
+      add_place(places, node_name(state, row.node), std::nullopt);
     } else if (start_failures(row.seen) > 0 && report != reports.end() && report->second &&
                report->second->users.contains(port)) {
-      places.add(node_name(state, row.node), report->second->users.at(port) + " has the port");
+      add_place(places, node_name(state, row.node),
+                report->second->users.at(port) + " has the port");
     }
   }
 }
@@ -117,32 +105,6 @@ void add_assigned_ports(const State& state, const ports::ContainerSeen& seen,
     const bool is_ipv6 = port.host_ip.find(':') != std::string::npos;
     report.assigned.insert(is_ipv6 ? report.assigned.end() : report.assigned.begin(), assigned);
   }
-}
-
-ApiJson assigned_ports_json(const State& state, const PortsReports& reports) {
-  ApiJson list = ApiJson::array();
-  for (const auto& [node, report] : reports) {
-    if (!report) continue;
-    for (const AssignedPort& port : report->assigned) {
-      const ApiJson row{{"instance", text_of(port.instance)},
-                        {"node", node_name(state, node)},
-                        {"target", port.target},
-                        {"published", port.published}};
-      if (std::ranges::count(list, row) == 0) list.push_back(row);
-    }
-  }
-  return list;
-}
-
-ApiJson disconnected_json(const PortsReports& reports) {
-  ApiJson list = ApiJson::array();
-  for (const auto& [node, report] : reports) {
-    if (!report) continue;
-    for (const auto& [instance, network] : report->disconnected) {
-      list.push_back(ApiJson{{"instance", text_of(instance)}, {"network", network}});
-    }
-  }
-  return list;
 }
 
 }  // namespace
@@ -212,27 +174,53 @@ container::Words published_ports_of(const container::StackSpec& stack) {
   return {ports.begin(), ports.end()};
 }
 
-ApiJson stack_ports_json(const State& state, const std::string& stack,
-                         const PortsReports& reports) {
-  ApiJson list = ApiJson::array();
+api::StackPorts stack_ports(const State& state, const std::string& stack,
+                            const PortsReports& reports) {
+  api::StackPorts all;
   for (const auto& [name, service] : state.stacks.at(stack).spec.services) {
     for (const container::PublishedPort& port : service.ports) {
       if (port.host_port == 0) continue;
-      const std::string text = host_port_text(port);
-      PortPlaces places;
-      if (port.mode == container::PortMode::ingress) {
-        for (const auto& [id, report] : reports) {
-          places.add(node_name(state, id), ingress_obstacle(state.nodes.at(id), report, text));
-        }
-      } else {
-        add_host_mode_places(state, {stack, name}, text, reports, places);
+      api::StackPort& places =
+          all.ports.emplace_back(api::StackPort{host_port_text(port), name, port_mode_name(port)});
+      if (port.mode != container::PortMode::ingress) {
+        add_host_mode_places(state, {stack, name}, places.port, reports, places);
+        continue;
       }
-      list.push_back(places.json(name, port));
+      for (const auto& [id, report] : reports) {
+        add_place(places, node_name(state, id),
+                  ingress_obstacle(state.nodes.at(id), &report, places.port));
+      }
     }
   }
-  return {{"ports", std::move(list)},
-          {"assigned", assigned_ports_json(state, reports)},
-          {"disconnected", disconnected_json(reports)}};
+  for (const auto& [node, report] : reports) {
+    if (!report) continue;
+    for (const AssignedPort& port : report->assigned) {
+      const api::AssignedPort row{text_of(port.instance), node_name(state, node), port.target,
+                                  port.published};
+      if (std::ranges::count(all.assigned, row) == 0) all.assigned.push_back(row);
+    }
+    for (const auto& [instance, network] : report->disconnected) {
+      all.disconnected.push_back({text_of(instance), network});
+    }
+  }
+  all.findings = container::judge_ports(all);
+  return all;
+}
+
+std::vector<api::PortFinding> logged_port_findings(const State& state, const std::string& stack) {
+  api::StackPorts all;
+  for (const auto& [name, service] : state.stacks.at(stack).spec.services) {
+    for (const container::PublishedPort& port : service.ports) {
+      if (port.host_port == 0 || port.mode != container::PortMode::ingress) continue;
+      api::StackPort& places =
+          all.ports.emplace_back(api::StackPort{host_port_text(port), name, "ingress"});
+      for (const auto& [id, node] : state.nodes) {
+        if (!node.is_reachable || node.epoch == core::Epoch{}) continue;
+        add_place(places, node.name, ingress_obstacle(node, nullptr, places.port));
+      }
+    }
+  }
+  return container::judge_ports(all);
 }
 
 }  // namespace drivers

@@ -4,19 +4,14 @@
 #include <string>
 #include <vector>
 
+#include "containers/model/api/stacks.h"
 #include "containers/model/state/state.h"
 #include "containers/ports/container_engine.h"
-#include "containers/service/api/json/view_json.h"
+#include "containers/service/node_call.h"
 
 namespace drivers {
 
 // These three are sent between nodes. Ports have the form `80/tcp`.
-
-struct PortsRequest {
-  core::Index index{};  // The node responds once its network has reached this entry.
-  std::string stack;
-  container::Words ports;
-};
 
 /// A host port that Docker has chosen.
 struct AssignedPort {
@@ -32,6 +27,14 @@ struct PortsReport {
   /// The stack's running containers that are off one of their networks, with that network.
   std::map<container::InstanceKey, std::string> disconnected = {};
   container::Words compose_containers = {};  // Of a docker compose project with the stack's name.
+};
+
+struct PortsRequest {
+  core::Index index{};  // The node responds once its network has reached this entry.
+  std::string stack;
+  container::Words ports;
+  using Reply = PortsReport;
+  static constexpr NodeCall<> kCall{NodeRequest::ports};
 };
 
 using PortsReports = std::map<core::NodeId, core::Result<PortsReport>>;
@@ -54,7 +57,12 @@ container::Words host_conflict_warnings(const container::State& state,
 
 /// Where each fixed port is open, why it is closed on the other nodes that should have it, and the
 /// ports that Docker has chosen.
-ApiJson stack_ports_json(const container::State& state, const std::string& stack,
-                         const PortsReports& reports);
+api::StackPorts stack_ports(const container::State& state, const std::string& stack,
+                            const PortsReports& reports);
+
+/// The findings about the stack's ingress ports that follow from the command log, which learns of a
+/// blocked port after a delay.
+std::vector<api::PortFinding> logged_port_findings(const container::State& state,
+                                                   const std::string& stack);
 
 }  // namespace drivers

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "containers/model/api/operations.h"
 #include "containers/model/run/one_off.h"
 #include "containers/service/api/api_call.h"
 #include "containers/service/modules/module.h"
@@ -13,13 +14,14 @@ class RunModule final : public Module {
  public:
   explicit RunModule(ModuleContext context) : context_(std::move(context)) {}
 
-  ports::Task<core::Result<ApiJson>> start(container::OneOffRequest request);
+  ports::Task<core::Result<api::OneOffStarted>> start(container::OneOffRequest request);
   ports::Task<void> run() override;
 
  private:
   ModuleContext context_;
 };
 
-core::Result<ApiTask> start_one_off_run(ApiCall& call);
+core::Result<ports::Task<core::Result<api::OneOffStarted>>> start_one_off_run(ApiCall& call,
+                                                                              api::OneOffRun run);
 
 }  // namespace drivers

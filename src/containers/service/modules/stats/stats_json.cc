@@ -13,17 +13,12 @@ namespace {
 
 using UsageValue = std::optional<std::uint64_t>;
 
-ApiJson usage_value_json(UsageValue value) {
-  return value ? ApiJson(*value) : ApiJson(nullptr);
+double cpu_percent(std::uint64_t millicores) {
+  return static_cast<double>(millicores) / 10;
 }
 
-/// 100 is one core, as in `docker stats`.
-ApiJson cpu_percent_json(UsageValue millicores) {
-  return millicores ? ApiJson(static_cast<double>(*millicores) / 10) : ApiJson(nullptr);
-}
-
-ApiJson usage_warnings_json(const container::State& state, const ClusterUsage& usage) {
-  ApiJson warnings = ApiJson::array();
+api::Strings usage_warnings(const container::State& state, const ClusterUsage& usage) {
+  api::Strings warnings;
   for (const auto& [node, report] : usage) {
     const std::string& problem = report ? report->problem : report.error().context;
     if (report && problem.empty()) continue;
@@ -42,7 +37,7 @@ const RunUsage* find_run_usage(const ClusterUsage& usage, core::NodeId node,
   return found == runs.end() ? nullptr : &*found;
 }
 
-void add_node_totals(ApiJson& json, const NodeUsage& usage) {
+void add_node_totals(api::NodeStats& node, const NodeUsage& usage) {
   std::uint64_t millicores = 0;
   std::uint64_t memory_bytes = 0;
   std::uint64_t restarts = 0;
@@ -51,63 +46,54 @@ void add_node_totals(ApiJson& json, const NodeUsage& usage) {
     memory_bytes += run.memory_bytes.value_or(0);
     restarts += run.restarts;
   }
-  json["containers"] = std::ranges::count_if(usage.runs, &RunUsage::is_running);
-  json["restarts"] = restarts;
+  node.containers = std::ranges::count_if(usage.runs, &RunUsage::is_running);
+  node.restarts = restarts;
   if (!usage.problem.empty()) return;
-  json["cpu_percent"] = cpu_percent_json(millicores);
-  if (memory_bytes > 0 || json["containers"] == 0) json["memory_bytes"] = memory_bytes;
+  node.use.cpu_percent = cpu_percent(millicores);
+  if (memory_bytes > 0 || *node.containers == 0) node.use.memory_bytes = memory_bytes;
 }
 
 }  // namespace
 
-ApiJson stack_stats_json(const container::State& state, const std::string& stack,
-                         const ClusterUsage& usage) {
-  const RunUsage unknown;
-  ApiJson instances = ApiJson::array();
+api::StackStats stack_stats_of(const container::State& state, const std::string& stack,
+                               const ClusterUsage& usage) {
+  api::StackStats stats{.instances = {}, .warnings = usage_warnings(state, usage)};
   for (const auto& [key, row] : state.instances) {
     if (key.stack != stack) continue;
-    const RunUsage* found = find_run_usage(usage, row.node, {key, row.epoch});
-    const RunUsage& run = found == nullptr ? unknown : *found;
-    const bool is_placed = row.node != core::NodeId{};
-    instances.push_back(
-        ApiJson{{"id", text_of(key)},
-                {"node", is_placed ? ApiJson(node_name(state, row.node)) : ApiJson(nullptr)},
-                {"cpu_percent", cpu_percent_json(run.millicores)},
-                {"memory_bytes", usage_value_json(run.memory_bytes)},
-                {"memory_limit_bytes", usage_value_json(run.memory_limit_bytes)},
-                {"restarts", found == nullptr ? ApiJson(nullptr) : ApiJson(run.restarts)}});
+    api::InstanceStats instance{.id = text_of(key)};
+    if (row.node != core::NodeId{}) instance.node = node_name(state, row.node);
+    if (const RunUsage* run = find_run_usage(usage, row.node, {key, row.epoch})) {
+      if (run->millicores) instance.use.cpu_percent = cpu_percent(*run->millicores);
+      instance.use.memory_bytes = run->memory_bytes;
+      instance.memory_limit_bytes = run->memory_limit_bytes;
+      instance.restarts = run->restarts;
+    }
+    stats.instances.push_back(std::move(instance));
   }
-  return ApiJson{{"instances", std::move(instances)},
-                 {"warnings", usage_warnings_json(state, usage)}};
+  return stats;
 }
 
-ApiJson node_stats_json(const container::State& state, const ClusterUsage& usage) {
-  ApiJson nodes = ApiJson::array();
+api::ClusterStats cluster_stats_of(const container::State& state, const ClusterUsage& usage) {
+  api::ClusterStats stats{.nodes = {}, .warnings = usage_warnings(state, usage)};
   for (const auto& [id, row] : state.nodes) {
-    ApiJson json{{"name", row.name},
-                 {"cpus", static_cast<double>(row.facts.capacity.nano_cpus) / 1e9},
-                 {"cpu_percent", nullptr},
-                 {"memory_bytes", nullptr},
-                 {"memory_limit_bytes", row.facts.capacity.memory_bytes},
-                 {"containers", nullptr},
-                 {"restarts", nullptr}};
+    stats.nodes.push_back({.name = row.name,
+                           .cpus = static_cast<double>(row.facts.capacity.nano_cpus) / 1e9,
+                           .memory_limit_bytes = row.facts.capacity.memory_bytes});
     const auto report = usage.find(id);
-    if (report != usage.end() && report->second) add_node_totals(json, *report->second);
-    nodes.push_back(std::move(json));
+    if (report != usage.end() && report->second)
+      add_node_totals(stats.nodes.back(), *report->second);
   }
-  return ApiJson{{"nodes", std::move(nodes)}, {"warnings", usage_warnings_json(state, usage)}};
+  return stats;
 }
 
-ApiJson health_report_json(const ports::HealthReport& report) {
-  ApiJson checks = ApiJson::array();
+api::InstanceHealth describe_health(const ports::HealthReport& report) {
+  api::InstanceHealth health{.status = report.status, .failing_streak = report.failing_streak};
   for (const ports::HealthReport::Check& check : report.checks) {
-    checks.push_back(ApiJson{{"started_at", time_json(check.started_ns / 1'000'000)},
-                             {"exit_code", check.exit_code},
-                             {"output", check.output}});
+    health.checks.push_back({.started_at = time_text(check.started_ns / 1'000'000),
+                             .exit_code = check.exit_code,
+                             .output = check.output});
   }
-  return ApiJson{{"status", report.status},
-                 {"failing_streak", report.failing_streak},
-                 {"checks", std::move(checks)}};
+  return health;
 }
 
 std::vector<Sample> usage_samples(const std::vector<RunUsage>& runs) {

@@ -3,19 +3,13 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "containers/model/state/instance_key.h"
+#include "containers/ports/container_stats.h"
+#include "containers/service/node_call.h"
 
 namespace drivers {
-
-// The messages of NodeRequest::stats. Fields and variant alternatives are only ever appended.
-
-/// The response is a NodeUsage.
-struct UsageRequest {
-  std::string stack = {};  // Empty: all stacks.
-};
 
 /// A run that is placed on the node, or that is leaving it and still has a running container.
 struct RunUsage {
@@ -34,11 +28,16 @@ struct NodeUsage {
   std::string problem = {};  // Why measurements are missing.
 };
 
-/// The response is a ports::HealthReport.
-struct HealthRequest {
-  container::Run run = {};
+struct UsageRequest {
+  std::string stack = {};  // Empty: all stacks.
+  using Reply = NodeUsage;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::stats, 0};
 };
 
-using StatsMessage = std::variant<UsageRequest, HealthRequest>;
+struct HealthRequest {
+  container::Run run = {};
+  using Reply = ports::HealthReport;
+  static constexpr NodeCall<Alternative> kCall{NodeRequest::stats, 1};
+};
 
 }  // namespace drivers

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
+#include "base/ports/concurrency.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/node_poll.h"
 
@@ -29,23 +29,26 @@ StatsModule::StatsModule(ModuleContext context, std::unique_ptr<ports::Container
       stats_(std::move(stats)),
       exit_logs_(exit_logs),
       sampler_(context_, *stats_) {
-  context_.requests.handle(NodeRequest::stats, [this](core::NodeId, std::string body) {
-    return on_request(std::move(body));
-  });
+  context_.requests.handle(this, &StatsModule::on_usage);
+  context_.requests.handle(this, &StatsModule::on_health);
+}
+
+Task<void> StatsModule::run() {
+  return ports::both_of(sampler_.run(), reader_.run());
 }
 
 Task<void> StatsModule::refresh_samples() {
   return sampler_.refresh(kScrapeUsageWait);
 }
 
-ApiTask StatsModule::node_stats() {
+ports::Task<core::Result<api::ClusterStats>> StatsModule::node_stats() {
   const container::StatePtr view = context_.service.view();
   auto collecting = collect(member_ids(*view), "");
   const ClusterUsage usage = co_await std::move(collecting);
-  co_return node_stats_json(*view, usage);
+  co_return cluster_stats_of(*view, usage);
 }
 
-ApiTask StatsModule::stack_stats(std::string stack) {
+ports::Task<core::Result<api::StackStats>> StatsModule::stack_stats(std::string stack) {
   const container::StatePtr view = context_.service.view();
   if (!view->stacks.contains(stack)) co_return no_such("stack", stack);
   std::set<core::NodeId> nodes;
@@ -53,22 +56,15 @@ ApiTask StatsModule::stack_stats(std::string stack) {
     if (key.stack == stack && row.node != core::NodeId{}) nodes.insert(row.node);
   }
   const ClusterUsage usage = co_await collect(std::move(nodes), stack);
-  co_return stack_stats_json(*view, stack, usage);
+  co_return stack_stats_of(*view, stack, usage);
 }
 
 Task<ClusterUsage> StatsModule::collect(std::set<core::NodeId> nodes, std::string stack) {
-  std::string request = core::encoded(StatsMessage(UsageRequest{.stack = std::move(stack)}));
-  const NodeResponses responses = co_await poll_nodes(
-      context_, std::move(nodes), NodeRequest::stats, std::move(request), kStatsRequestTimeout);
-  ClusterUsage usage;
-  for (const auto& [node, response] : responses) {
-    usage.emplace(
-        node, response.and_then([](const auto& body) { return core::decoded<NodeUsage>(body); }));
-  }
-  co_return usage;
+  return poll_nodes(context_, std::move(nodes), UsageRequest{std::move(stack)},
+                    kStatsRequestTimeout);
 }
 
-ApiTask StatsModule::health(std::string id) {
+ports::Task<core::Result<api::InstanceHealth>> StatsModule::health(std::string id) {
   const container::StatePtr view = context_.service.view();
   CO_TRY(const auto key, existing_instance(*view, id));
   const auto row = view->instances.find(key);
@@ -76,29 +72,25 @@ ApiTask StatsModule::health(std::string id) {
   if (node == core::NodeId{}) {
     co_return core::fail(core::Errc::not_found, id + " has not been placed on a node yet");
   }
-  std::string request =
-      core::encoded(StatsMessage(HealthRequest{.run = {row->first, row->second.epoch}}));
-  const auto response = co_await request_if_reachable(context_, node, NodeRequest::stats,
-                                                      std::move(request), kStatsRequestTimeout);
+  const HealthRequest request{.run = {row->first, row->second.epoch}};
+  const auto response = co_await call_if_reachable(context_, node, request, kStatsRequestTimeout);
   if (!response) {
     co_return core::fail(response.error().code,
                          fmt::format("cannot read the health of {} on node {}: {}", id,
                                      node_name(*view, node), response.error().context));
   }
-  CO_TRY(const auto report, core::decoded<ports::HealthReport>(*response));
-  co_return health_report_json(report);
+  co_return describe_health(*response);
 }
 
-Task<core::Result<std::string>> StatsModule::on_request(std::string body) {
-  CO_TRY(const StatsMessage message, core::decoded<StatsMessage>(body));
-  if (const auto* request = std::get_if<UsageRequest>(&message)) {
-    co_await sampler_.refresh_with_cpu(kUsageWait);
-    co_return core::encoded(local_usage(request->stack));
-  }
-  const container::Found* found = container_of(std::get<HealthRequest>(message).run);
+Task<core::Result<NodeUsage>> StatsModule::on_usage(UsageRequest request) {
+  co_await sampler_.refresh_with_cpu(kUsageWait);
+  co_return local_usage(request.stack);
+}
+
+Task<core::Result<ports::HealthReport>> StatsModule::on_health(HealthRequest request) {
+  const container::Found* found = container_of(request.run);
   if (found == nullptr) co_return core::fail(core::Errc::not_found, "it has no container");
-  CO_TRY(const ports::HealthReport report, co_await stats_->health(found->id));
-  co_return core::encoded(report);
+  co_return co_await stats_->health(found->id);
 }
 
 std::vector<Sample> StatsModule::samples() const {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "containers/service/api/api_call.h"
+#include "containers/service/modules/stats/problem_reader.h"
 #include "containers/service/modules/stats/stats_json.h"
 #include "containers/service/modules/stats/usage_sampler.h"
 #include "containers/service/runtime/exit_logs.h"
@@ -18,18 +19,20 @@ class StatsModule final : public Module {
   StatsModule(ModuleContext context, std::unique_ptr<ports::ContainerStats> stats,
               const ExitLogs& exit_logs);
 
-  ApiTask node_stats();
-  ApiTask stack_stats(std::string stack);
-  ApiTask health(std::string id);
+  ports::Task<core::Result<api::ClusterStats>> node_stats();
+  ports::Task<core::Result<api::StackStats>> stack_stats(std::string stack);
+  ports::Task<core::Result<api::InstanceHealth>> health(std::string id);
 
-  ports::Task<void> run() override { return sampler_.run(); }
+  ports::Task<void> run() override;
   ports::Task<void> refresh_samples() override;
   std::vector<Sample> samples() const override;
+  cluster::Problems find_problems() override { return reader_.problems(); }
 
  private:
   ports::Task<ClusterUsage> collect(std::set<core::NodeId> nodes, std::string stack);
 
-  ports::Task<core::Result<std::string>> on_request(std::string body);
+  ports::Task<core::Result<NodeUsage>> on_usage(UsageRequest request);
+  ports::Task<core::Result<ports::HealthReport>> on_health(HealthRequest request);
   std::vector<RunUsage> placed_runs() const;
   NodeUsage local_usage(const std::string& stack) const;
   RunUsage usage_of(const container::Run& run) const;
@@ -39,17 +42,18 @@ class StatsModule final : public Module {
   std::unique_ptr<ports::ContainerStats> stats_;
   const ExitLogs& exit_logs_;
   UsageSampler sampler_;
+  ProblemReader reader_{context_, *stats_};
 };
 
-inline ApiTask show_node_stats(ApiCall& call) {
+inline ports::Task<core::Result<api::ClusterStats>> show_node_stats(ApiCall& call) {
   return call.options.modules.stats->node_stats();
 }
 
-inline ApiTask show_stack_stats(ApiCall& call) {
+inline ports::Task<core::Result<api::StackStats>> show_stack_stats(ApiCall& call) {
   return call.options.modules.stats->stack_stats(call.name);
 }
 
-inline ApiTask show_instance_health(ApiCall& call) {
+inline ports::Task<core::Result<api::InstanceHealth>> show_instance_health(ApiCall& call) {
   return call.options.modules.stats->health(call.name);
 }
 

@@ -23,10 +23,9 @@ ports::Task<container::Words> find_failed_hosts(const ModuleContext& context,
     if (const auto id = find_node_id(*view, name)) hosts.insert(*id);
   }
   hosts.erase(context.service.status().self);
-  const std::string ping = core::encoded(StorageCall{.kind = StorageCall::Kind::clock});
   const core::Time sent = context.timers.now();
-  const NodeResponses responses =
-      co_await poll_nodes(context, hosts, NodeRequest::storage, ping, kHostPingTimeout);
+  const auto responses =
+      co_await poll_nodes(context, hosts, StorageClockRequest(), kHostPingTimeout);
   container::Words names;
   for (const auto& [id, response] : responses) {
     if (response) {

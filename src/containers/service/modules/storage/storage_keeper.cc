@@ -138,11 +138,11 @@ ports::Task<core::Result<void>> StorageKeeper::check_device(container::CephDisk 
 }
 
 ports::Task<core::Result<std::string>> StorageKeeper::fetch_keyring(container::StatePtr view) {
-  const StorageCall call{.kind = StorageCall::Kind::keyring};
   for (const auto& [name, member] : view->ceph.members) {
     const auto node = find_node_id(*view, name);
     if (!node) continue;
-    auto keyring = co_await call_storage<std::string>(context_, *node, call);
+    auto keyring =
+        co_await call_if_reachable(context_, *node, KeyringRequest(), kStorageCallTimeout);
     if (keyring) co_return keyring;
   }
   co_return core::fail(core::Errc::unavailable, "no node that has them responds");

@@ -3,28 +3,13 @@
 #include <cstdint>
 #include <string>
 
-#include "base/core/encoding/codec.h"
 #include "containers/model/storage/disk_wipe.h"
 #include "containers/service/modules/node_poll.h"
 
 namespace drivers {
 
-/// The body of NodeRequest::storage. The numbers stay, and fields are only appended.
-struct StorageCall {
-  enum class Kind : std::uint8_t {
-    progress,  // Returns a StorageProgress.
-    clock,     // Returns the wall clock.
-    survey,    // Returns a HostSurvey.
-    report,    // Returns a CephReport with the fields of release 0.4.
-    keyring,   // Returns the administrator's keyring.
-    bucket,    // Creates `bucket`, and returns its BucketKeys.
-    // Release 0.4 rejects the following kinds.
-    full_report,  // Returns a CephReport.
-    inventory,    // Returns a HostInventory.
-    wipe,         // Returns a CephChange, and carries it out if its plan is `confirmed`.
-    protect,      // Runs the step protect_drive, and returns true.
-  };
-  Kind kind = Kind::progress;
+struct StorageCallLayout {
+  std::uint8_t number = 0;
   container::SurveyRequest survey = {};
   std::string bucket = {};
   container::InventoryRequest inventory = {};
@@ -38,16 +23,47 @@ struct StorageProgress {
   std::string problem;  // Why the node's latest step failed. Empty: none did.
 };
 
+template <class ReplyType, std::uint8_t kNumber>
+struct StorageQuery {
+  using Reply = ReplyType;
+  static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, kNumber};
+};
+
+// Release 0.4 rejects the numbers from 6 on.
+using StorageProgressRequest = StorageQuery<StorageProgress, 0>;
+using StorageClockRequest = StorageQuery<core::WallMs, 1>;
+using ShortCephReportRequest = StorageQuery<container::CephReport, 3>;  // Release 0.4's fields.
+using KeyringRequest = StorageQuery<std::string, 4>;  // The keyring of Ceph's administrator.
+using CephReportRequest = StorageQuery<container::CephReport, 6>;
+using ProtectDriveRequest =
+    StorageQuery<bool, 9>;  // Runs the step protect_drive, and returns true.
+
+struct HostSurveyRequest {
+  container::SurveyRequest survey = {};
+  using Reply = container::HostSurvey;
+  static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, 2};
+};
+
+struct BucketRequest {
+  std::string name = {};  // Of the bucket to create.
+  using Reply = container::BucketKeys;
+  static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, 5};
+};
+
+struct HostInventoryRequest {
+  container::InventoryRequest inventory = {};
+  using Reply = container::HostInventory;
+  static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, 7};
+};
+
+struct DiskWipeRequest {
+  container::WipeRequest wipe = {};
+  container::Words confirmed = {};  // The node wipes the disk only if this is its plan.
+  using Reply = container::CephChange;
+  static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, 8};
+};
+
 /// Allows for the longest call, a report whose two programs both time out.
 inline constexpr core::Time kStorageCallTimeout = std::chrono::seconds(20);
-
-template <class Reply>
-ports::Task<core::Result<Reply>> call_storage(const ModuleContext& context, core::NodeId node,
-                                              StorageCall call,
-                                              core::Time timeout = kStorageCallTimeout) {
-  CO_TRY(const std::string reply, co_await request_if_reachable(context, node, NodeRequest::storage,
-                                                                core::encoded(call), timeout));
-  co_return core::decoded<Reply>(reply);
-}
 
 }  // namespace drivers

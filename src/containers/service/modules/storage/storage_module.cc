@@ -17,11 +17,6 @@ namespace {
 constexpr core::Time kSampleAge = std::chrono::seconds(25);
 constexpr core::Time kProgressTimeout = std::chrono::seconds(3);
 
-template <class Reply>
-core::Result<std::string> encoded_reply(const core::Result<Reply>& reply) {
-  return reply.map([](const Reply& value) { return core::encoded(value); });
-}
-
 container::CephReport as_in_release_0_4(container::CephReport report) {
   report.checks.clear();
   report.inconsistent.clear();
@@ -36,16 +31,26 @@ container::CephReport as_in_release_0_4(container::CephReport report) {
 StorageModule::StorageModule(ModuleContext context, std::unique_ptr<ports::CephHost> host,
                              std::function<bool()> is_stalled)
     : context_(std::move(context)), host_(std::move(host)), is_stalled_(std::move(is_stalled)) {
-  context_.requests.handle(NodeRequest::storage, [this](core::NodeId, std::string body) {
-    return serve(std::move(body));
-  });
+  NodeRequests& requests = context_.requests;
+  requests.handle(this, &StorageModule::on_progress);
+  requests.handle(this, &StorageModule::on_keyring);
+  requests.handle(this, &StorageModule::on_bucket);
+  requests.handle(this, &StorageModule::on_protect);
+  requests.handle(this, &StorageModule::wipe);
+  requests.handle<CephReportRequest>([this](auto, auto) { return local_report(false); });
+  requests.handle<ShortCephReportRequest>([this](auto, auto) { return local_report(true); });
+  requests.handle<StorageClockRequest>([this](auto, auto) { return context_.timers.wall_now(); });
+  requests.handle<HostSurveyRequest>(
+      [this](auto, const auto& request) { return host_->survey(request.survey); });
+  requests.handle<HostInventoryRequest>(
+      [this](auto, const auto& request) { return host_->inventory(request.inventory); });
 }
 
 ports::Task<void> StorageModule::run() {
   return ports::both_of(keeper_.run(), evict_failed_clients(context_, *host_, is_stalled_));
 }
 
-ports::Task<core::Result<container::CephChange>> StorageModule::wipe(StorageCall call) {
+ports::Task<core::Result<container::CephChange>> StorageModule::wipe(DiskWipeRequest call) {
   const container::InventoryRequest lookup{.device = call.wipe.device};
   CO_TRY(const container::HostInventory inventory, co_await host_->inventory(lookup));
   const container::LabelledDisk& label = inventory.requested;
@@ -70,45 +75,48 @@ ports::Task<core::Result<container::CephChange>> StorageModule::wipe(StorageCall
   co_return change;
 }
 
-ports::Task<core::Result<std::string>> StorageModule::serve(std::string body) {
-  using Kind = StorageCall::Kind;
-  CO_TRY(const StorageCall call, core::decoded<StorageCall>(body));
-  if (call.kind == Kind::clock) co_return core::encoded(context_.timers.wall_now());
-  if (call.kind == Kind::survey) co_return encoded_reply(co_await host_->survey(call.survey));
-  if (call.kind == Kind::inventory)
-    co_return encoded_reply(co_await host_->inventory(call.inventory));
-  if (call.kind == Kind::wipe) co_return encoded_reply(co_await wipe(call));
-  if (call.kind == Kind::protect) {
-    const container::CephStep step{.kind = container::CephStep::Kind::protect_drive};
-    CO_TRY_VOID(co_await host_->run(step));
-    co_return core::encoded(true);
-  }
+ports::Task<core::Result<bool>> StorageModule::on_protect(ProtectDriveRequest /*request*/) {
+  const container::CephStep step{.kind = container::CephStep::Kind::protect_drive};
+  CO_TRY_VOID(co_await host_->run(step));
+  co_return true;
+}
+
+ports::Task<core::Result<StorageProgress>> StorageModule::on_progress(
+    StorageProgressRequest /*request*/) {
   CO_TRY(const container::CephSetup setup, co_await host_->setup());
-  if (call.kind == Kind::progress) {
-    co_return core::encoded(StorageProgress{setup, keeper_.problem()});
-  }
-  // The machine may have another Ceph, whose keys are not ours to use.
-  if (!setup.has_keys || setup.fsid != context_.service.view()->ceph.fsid) {
-    co_return core::fail(core::Errc::not_found, "the node does not have Ceph's keys");
-  }
-  if (call.kind == Kind::report || call.kind == Kind::full_report) {
-    CO_TRY(const auto report, co_await host_->report(container::ReportScope::all));
-    co_return core::encoded(call.kind == Kind::report ? as_in_release_0_4(report) : report);
-  }
-  if (call.kind == Kind::keyring) co_return encoded_reply(co_await host_->admin_keyring());
-  if (call.kind == Kind::bucket)
-    co_return encoded_reply(co_await host_->create_bucket(call.bucket));
-  co_return core::fail(core::Errc::invalid, "the node does not support this storage request");
+  co_return StorageProgress{setup, keeper_.problem()};
+}
+
+/// The machine may have another Ceph, whose keys are not ours to use.
+ports::Task<core::Result<void>> StorageModule::check_keys() {
+  CO_TRY(const container::CephSetup setup, co_await host_->setup());
+  if (setup.has_keys && setup.fsid == context_.service.view()->ceph.fsid)
+    co_return core::Result<void>();
+  co_return core::fail(core::Errc::not_found, "the node does not have Ceph's keys");
+}
+
+ports::Task<core::Result<container::CephReport>> StorageModule::local_report(bool is_short) {
+  CO_TRY_VOID(co_await check_keys());
+  CO_TRY(const auto report, co_await host_->report(container::ReportScope::all));
+  co_return is_short ? as_in_release_0_4(report) : report;
+}
+
+ports::Task<core::Result<std::string>> StorageModule::on_keyring(KeyringRequest /*request*/) {
+  CO_TRY_VOID(co_await check_keys());
+  co_return co_await host_->admin_keyring();
+}
+
+ports::Task<core::Result<container::BucketKeys>> StorageModule::on_bucket(BucketRequest request) {
+  CO_TRY_VOID(co_await check_keys());
+  co_return co_await host_->create_bucket(request.name);
 }
 
 ports::Task<core::Result<container::CephReport>> StorageModule::ask_ceph() {
-  const StorageCall call{.kind = StorageCall::Kind::full_report};
-  const core::NodeId self = context_.service.status().self;
-  auto own = co_await call_storage<container::CephReport>(context_, self, call);
+  auto own = co_await local_report(false);
   const container::StatePtr view = context_.service.view();
   const auto other = find_node_id(*view, ceph_coordinator(*view));
   if (own || own.error().code != core::Errc::not_found || !other) co_return own;
-  co_return co_await call_storage<container::CephReport>(context_, *other, call);
+  co_return co_await call_if_reachable(context_, *other, CephReportRequest(), kStorageCallTimeout);
 }
 
 ports::Task<void> StorageModule::update_report() {
@@ -126,26 +134,19 @@ ports::Task<core::Result<container::CephReport>> StorageModule::report() {
 
 ports::Task<StorageModule::Progress> StorageModule::progress() {
   const container::StatePtr view = context_.service.view();
-  const std::string call = core::encoded(StorageCall());
-  const NodeResponses responses = co_await poll_nodes(context_, member_ids(*view),
-                                                      NodeRequest::storage, call, kProgressTimeout);
+  const auto replies =
+      co_await poll_nodes(context_, member_ids(*view), StorageProgressRequest(), kProgressTimeout);
   Progress nodes;
-  for (const auto& [id, response] : responses) {
-    nodes.emplace(node_name(*view, id), response.and_then([](const std::string& bytes) {
-      return core::decoded<StorageProgress>(bytes);
-    }));
-  }
+  for (const auto& [id, reply] : replies) nodes.emplace(node_name(*view, id), reply);
   co_return nodes;
 }
 
 ports::Task<StorageModule::Inventories> StorageModule::inventories() {
   const container::StatePtr view = context_.service.view();
-  const std::string call = core::encoded(StorageCall{.kind = StorageCall::Kind::inventory});
-  const NodeResponses responses = co_await poll_nodes(context_, member_ids(*view),
-                                                      NodeRequest::storage, call, kProgressTimeout);
+  const HostInventoryRequest request;
+  const auto replies = co_await poll_nodes(context_, member_ids(*view), request, kProgressTimeout);
   Inventories nodes;
-  for (const auto& [id, response] : responses) {
-    const auto found = core::decoded<container::HostInventory>(response.value_or(""));
+  for (const auto& [id, found] : replies) {
     if (found) nodes[node_name(*view, id)] = *found;
   }
   co_return nodes;
@@ -153,17 +154,15 @@ ports::Task<StorageModule::Inventories> StorageModule::inventories() {
 
 ports::Task<core::Result<container::HostSurvey>> StorageModule::survey_node(
     core::NodeId node, container::SurveyRequest request) {
-  const StorageCall clock{.kind = StorageCall::Kind::clock};
   const core::WallMs before = context_.timers.wall_now();
-  CO_TRY(const core::WallMs theirs, co_await call_storage<core::WallMs>(context_, node, clock));
+  CO_TRY(const core::WallMs theirs,
+         co_await call_if_reachable(context_, node, StorageClockRequest(), kStorageCallTimeout));
   const core::WallMs after = std::max(before, context_.timers.wall_now());
-  const StorageCall call{.kind = StorageCall::Kind::survey, .survey = std::move(request)};
-  CO_TRY(auto found, co_await call_storage<container::HostSurvey>(context_, node, call));
+  const HostSurveyRequest call{std::move(request)};
+  CO_TRY(auto found, co_await call_if_reachable(context_, node, call, kStorageCallTimeout));
   found.clock_offset_ms = theirs - std::clamp(theirs, before, after);
-  const StorageCall labels{.kind = StorageCall::Kind::inventory,
-                           .inventory = {.checks_clients = true}};
-  const auto inventory =
-      co_await call_storage<container::HostInventory>(context_, node, labels, 3 * kProgressTimeout);
+  const HostInventoryRequest labels{{.checks_clients = true}};
+  const auto inventory = co_await call_if_reachable(context_, node, labels, 3 * kProgressTimeout);
   if (inventory) found.inventory = *inventory;
   co_return found;
 }

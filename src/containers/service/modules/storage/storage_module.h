@@ -44,9 +44,14 @@ class StorageModule final : public Module {
   const ModuleContext& context() const { return context_; }
 
  private:
-  ports::Task<core::Result<std::string>> serve(std::string body);
+  ports::Task<core::Result<void>> check_keys();
+  ports::Task<core::Result<StorageProgress>> on_progress(StorageProgressRequest request);
+  ports::Task<core::Result<container::CephReport>> local_report(bool is_short);
+  ports::Task<core::Result<std::string>> on_keyring(KeyringRequest request);
+  ports::Task<core::Result<container::BucketKeys>> on_bucket(BucketRequest request);
+  ports::Task<core::Result<bool>> on_protect(ProtectDriveRequest request);
   ports::Task<core::Result<container::CephReport>> ask_ceph();
-  ports::Task<core::Result<container::CephChange>> wipe(StorageCall call);
+  ports::Task<core::Result<container::CephChange>> wipe(DiskWipeRequest call);
   ports::Task<void> update_report();
   ports::Task<core::Result<container::HostSurvey>> survey_node(core::NodeId node,
                                                                container::SurveyRequest request);

@@ -9,7 +9,6 @@
 #include "containers/model/placement/drives.h"
 #include "containers/model/storage/ceph_health.h"
 #include "containers/model/stream_stack/stream_stack.h"
-#include "containers/service/api/asked.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/storage/storage_module.h"
 
@@ -31,12 +30,6 @@ tl::unexpected<core::Error> no_storage() {
                     "set it up with `clouduler storage init`");
 }
 
-core::Result<std::string> required_text(const ApiJson& body, const char* name) {
-  TRY(auto text, text_in(body, name));
-  if (!text) return core::fail(Errc::invalid, fmt::format("the field '{}' is missing", name));
-  return std::move(*text);
-}
-
 core::Result<NewDisk> device_of_node(std::string node, std::string device) {
   const auto is_control = [](unsigned char c) { return c < ' '; };
   if (!device.starts_with('/') || device.size() > kMaxDevicePathBytes ||
@@ -49,33 +42,22 @@ core::Result<NewDisk> device_of_node(std::string node, std::string device) {
   return NewDisk{std::move(node), std::move(device)};
 }
 
-core::Result<NewDisk> read_new_disk(const ApiJson& json) {
-  TRY(std::string node, required_text(json, "node"));
-  TRY(std::string device, required_text(json, "device"));
-  return device_of_node(std::move(node), std::move(device));
-}
-
 /// The device that the node must resolve, unless `disk` names an OSD.
 core::Result<std::vector<NewDisk>> named_devices(const std::string& node, const std::string& disk) {
   if (!disk.starts_with('/')) return {};
   return device_of_node(node, disk).map([](const NewDisk& one) { return std::vector{one}; });
 }
 
-core::Result<std::vector<NewDisk>> read_new_disks(const ApiJson& body) {
+core::Result<std::vector<NewDisk>> new_disks_of(const std::vector<api::NodeDevice>& list) {
   constexpr std::size_t kMaxDisks = container::kMaxCephHosts * container::kMaxDisksPerHost;
-  TRY_VOID(check_names(body, {"disks"}));
-  const ApiJson list = body.value("disks", ApiJson());
-  const auto is_object = [](const ApiJson& one) { return one.is_object(); };
-  if (!list.is_array() || list.empty() || list.size() > kMaxDisks ||
-      !std::all_of(list.begin(), list.end(), is_object)) {
+  if (list.empty() || list.size() > kMaxDisks) {
     return core::fail(
         Errc::invalid,
         fmt::format("'disks' must list 1 to {} objects with 'node' and 'device'", kMaxDisks));
   }
   std::vector<NewDisk> disks;
-  for (const ApiJson& one : list) {
-    TRY_VOID(check_names(one, {"node", "device"}));
-    TRY(disks.emplace_back(), read_new_disk(one));
+  for (const api::NodeDevice& one : list) {
+    TRY(disks.emplace_back(), device_of_node(one.node, one.device));
   }
   return disks;
 }
@@ -96,9 +78,10 @@ ports::Task<core::Result<container::CephReport>> report_for_check(StorageModule&
                   report.error().context));
 }
 
-ports::Task<ChangeResult> plan_new_disks(ApiCall& call, bool is_init) {
+ports::Task<ChangeResult> plan_new_disks(ApiCall& call, std::vector<api::NodeDevice> list,
+                                         bool is_init) {
   StorageModule& storage = *call.options.modules.storage;
-  CO_TRY(const std::vector<NewDisk> disks, read_new_disks(call.body));
+  CO_TRY(const std::vector<NewDisk> disks, new_disks_of(list));
   container::Words hosts;
   for (const auto before = call.service.view(); const auto& [name, member] : before->ceph.members) {
     if (member.phase != container::CephPhase::removing) hosts.push_back(name);
@@ -117,63 +100,16 @@ ports::Task<ChangeResult> plan_new_disks(ApiCall& call, bool is_init) {
   co_return plan_storage_init(view->ceph, disks, surveys, storage.context().random);
 }
 
-ports::Task<ChangeResult> plan_disk_removal(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {"node", "disk"}));
-  CO_TRY(const std::string node, required_text(call.body, "node"));
-  CO_TRY(const auto disk, text_in(call.body, "disk"));
-  CO_TRY(const auto devices, named_devices(node, disk.value_or("")));
-  const container::Words host(1, node);
-  core::Result<container::HostSurveys> surveys;
-  if (disk) surveys = co_await call.options.modules.storage->survey(devices, host);
-  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
-  co_return plan_storage_remove(call.service.view()->ceph, report, node, disk.value_or(""),
-                                surveys.value_or(container::HostSurveys()));
-}
-
-ports::Task<ChangeResult> plan_disk_replacement(ApiCall& call) {
-  StorageModule& storage = *call.options.modules.storage;
-  CO_TRY_VOID(check_names(call.body, {"node", "device", "old"}));
-  CO_TRY(const NewDisk disk, read_new_disk(call.body));
-  CO_TRY(const auto old, text_in(call.body, "old"));
-  CO_TRY(auto disks, named_devices(disk.node, old.value_or("")));
-  disks.push_back(disk);
-  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks, container::Words()));
-  CO_TRY(const auto report, co_await report_for_check(storage));
-  co_return plan_storage_replace(call.service.view()->ceph, report, old.value_or(""), disk, surveys,
-                                 storage.context().random);
-}
-
-ports::Task<ChangeResult> plan_ceph_restart(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {"node"}));
-  CO_TRY(const auto only, text_in(call.body, "node"));
-  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
-  const container::StatePtr view = call.service.view();
-  if (only) CO_TRY_VOID(existing_node(*view, *only));
-  container::Words nodes;
-  for (const auto& [id, node] : view->nodes) {
-    const bool has_daemons =
-        view->ceph.members.contains(node.name) || node.facts.drives.contains(container::kCephDrive);
-    if (only ? node.name != *only : !has_daemons) continue;
-    if (!node.is_reachable) {
-      co_return core::fail(Errc::conflict, fmt::format("node {} is unreachable", node.name),
-                           "bring it back before you restart the storage");
-    }
-    nodes.push_back(node.name);
-  }
-  co_return plan_storage_restart(view->ceph, report, nodes);
-}
-
 tl::unexpected<core::Error> plan_has_changed() {
   return core::fail(Errc::conflict, "the plan has changed since it was confirmed",
                     "nothing was changed; repeat the command to see the new plan");
 }
 
 /// The disk's node decides, and wipes the disk if its plan is `confirmed`.
-ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed) {
-  CO_TRY_VOID(check_names(call.body, {"node", "device", "destroy_all_data"}));
-  CO_TRY(const std::string name, required_text(call.body, "node"));
-  CO_TRY(const std::string device, required_text(call.body, "device"));
-  CO_TRY(const auto fsid, text_in(call.body, "destroy_all_data"));
+ports::Task<ChangeResult> request_wipe(ApiCall& call, api::StorageWipe wipe,
+                                       container::Words confirmed) {
+  const std::string& name = wipe.disk.node;
+  const std::string& device = wipe.disk.device;
   if (device.starts_with("osd.")) {
     co_return core::fail(Errc::invalid,
                          fmt::format("'{:.80}' names no device once the OSD is removed", device),
@@ -186,21 +122,11 @@ ports::Task<ChangeResult> request_wipe(ApiCall& call, container::Words confirmed
     co_return core::fail(Errc::conflict, fmt::format("node {} runs an earlier release", name),
                          "upgrade it first");
   }
-  const StorageCall request{
-      .kind = StorageCall::Kind::wipe, .wipe = {device, fsid.value_or("")}, .confirmed = confirmed};
-  auto change =
-      co_await call_storage<CephChange>(call.options.modules.storage->context(), node, request);
+  const DiskWipeRequest request{.wipe = {device, wipe.destroy_all_data}, .confirmed = confirmed};
+  auto change = co_await call_if_reachable(call.options.modules.storage->context(), node, request,
+                                           kStorageCallTimeout);
   if (change && !confirmed.empty() && change->plan != confirmed) co_return plan_has_changed();
   co_return change;
-}
-
-ports::Task<ChangeResult> plan_wipe(ApiCall& call) {
-  return request_wipe(call, {});
-}
-
-ports::Task<core::Result<void>> apply_wipe(ApiCall& call, CephChange change) {
-  CO_TRY_VOID(co_await request_wipe(call, change.plan));
-  co_return core::Result<void>();
 }
 
 std::string protection_step(const std::string& node) {
@@ -210,7 +136,6 @@ std::string protection_step(const std::string& node) {
 
 /// The plan has every node that is not known to be closed.
 ports::Task<ChangeResult> plan_protection(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {}));
   const auto inventories = co_await call.options.modules.storage->inventories();
   CephChange change;
   for (const auto view = call.service.view(); const auto& [id, node] : view->nodes) {
@@ -227,13 +152,13 @@ ports::Task<ChangeResult> plan_protection(ApiCall& call) {
 
 ports::Task<core::Result<void>> apply_protection(ApiCall& call, CephChange change) {
   const container::StatePtr view = call.service.view();
-  const StorageCall request{.kind = StorageCall::Kind::protect};
   container::Words problems;
   for (const auto& entry : view->nodes) {
     const std::string& name = entry.second.name;
     if (std::ranges::count(change.plan, protection_step(name)) == 0) continue;
     const auto done =
-        co_await call_storage<bool>(call.options.modules.storage->context(), entry.first, request);
+        co_await call_if_reachable(call.options.modules.storage->context(), entry.first,
+                                   ProtectDriveRequest(), kStorageCallTimeout);
     if (!done)
       problems.push_back(fmt::format("node {} may still be open: {}", name, done.error().context));
   }
@@ -242,59 +167,33 @@ ports::Task<core::Result<void>> apply_protection(ApiCall& call, CephChange chang
                        "repeat the command when all nodes are up and run this release");
 }
 
-ports::Task<ChangeResult> plan_forgetting(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {}));
-  const container::StatePtr view = call.service.view();
-  CephChange change;
-  change.row.version = view->ceph.version;
-  change.plan.push_back("stop managing and monitoring the Ceph cluster " + view->ceph.fsid);
-  change.plan.emplace_back("leave Ceph, its data and the drive as they are");
-  change.event = "an operator made the cluster forget its storage";
-  co_return change;
+core::Result<void> check_storage_feature(const ApiCall& call) {
+  return call.service.view()->cluster.require(container::feature::kOwnStorage);
 }
 
-ports::Task<core::Result<void>> record_change(ApiCall& call, CephChange change) {
+core::Result<void> check_storage_exists(const ApiCall& call) {
+  TRY_VOID(check_storage_feature(call));
+  if (!call.service.view()->ceph.exists()) return no_storage();
+  return {};
+}
+
+/// Whether the change is to be carried out. Fails if the client has confirmed another plan.
+core::Result<bool> is_change_due(const api::StorageConsent& consent, const CephChange& change) {
+  if (consent.dry_run || change.plan.empty()) return false;
+  if (consent.plan && *consent.plan != change.plan) return plan_has_changed();
+  return true;
+}
+
+api::StoragePlan storage_plan_of(const CephChange& change) {
+  return {.plan = change.plan, .warnings = change.warnings};
+}
+
+StoragePlanTask record_change(ApiCall& call, api::StorageConsent consent, ChangeResult planned) {
+  CO_TRY(const CephChange change, std::move(planned));
+  CO_TRY(const bool is_due, is_change_due(consent, change));
   const container::SetCeph command{change.row, change.event, call.timers.wall_now()};
-  CO_TRY_VOID(co_await call.propose(command, "the storage"));
-  co_return core::Result<void>();
-}
-
-struct ChangeProcedure {
-  ports::Task<ChangeResult> (*plan)(ApiCall&);
-  ports::Task<core::Result<void>> (*apply)(ApiCall&, CephChange) = record_change;
-  bool needs_storage = true;
-};
-
-ChangeProcedure procedure_of(StorageChange change) {
-  switch (change) {
-    case StorageChange::init:
-      return {[](ApiCall& call) { return plan_new_disks(call, true); }, record_change, false};
-    case StorageChange::add: return {[](ApiCall& call) { return plan_new_disks(call, false); }};
-    case StorageChange::remove: return {plan_disk_removal};
-    case StorageChange::replace: return {plan_disk_replacement};
-    case StorageChange::restart: return {plan_ceph_restart};
-    case StorageChange::forget: return {plan_forgetting};
-    case StorageChange::wipe: return {plan_wipe, apply_wipe, false};
-    case StorageChange::protect: break;
-  }
-  return {plan_protection, apply_protection, false};
-}
-
-ApiTask apply_storage_change(ApiCall& call, ChangeProcedure procedure, bool is_dry) {
-  const container::StatePtr view = call.service.view();
-  CO_TRY_VOID(view->cluster.require(container::feature::kOwnStorage));
-  if (procedure.needs_storage && !view->ceph.exists()) co_return no_storage();
-  const ApiJson confirmed = call.body.value("plan", ApiJson());
-  if (!confirmed.is_null() && !is_text_list(confirmed)) {
-    co_return core::fail(Errc::invalid, "'plan' must be the list that a dry run has returned");
-  }
-  call.body.erase("plan");
-  CO_TRY(const CephChange change, co_await procedure.plan(call));
-  if (!is_dry && !change.plan.empty()) {
-    if (!confirmed.is_null() && confirmed != change.plan) co_return plan_has_changed();
-    CO_TRY_VOID(co_await procedure.apply(call, change));
-  }
-  co_return ApiJson{{"plan", change.plan}, {"warnings", change.warnings}};
+  if (is_due) CO_TRY_VOID(co_await call.propose(command, "the storage"));
+  co_return storage_plan_of(change);
 }
 
 /// Fails unless every reachable node that uses the storage has a gateway.
@@ -314,15 +213,90 @@ core::Result<void> check_gateways(const StorageModule::Progress& nodes) {
 
 }  // namespace
 
-core::Result<ApiTask> change_storage(ApiCall& call, StorageChange change) {
-  TRY(const bool is_dry, call.parse_change());
-  return apply_storage_change(call, procedure_of(change), is_dry);
+StoragePlanTask add_storage_disks(ApiCall& call, bool is_init, api::NewStorageDisks request) {
+  CO_TRY_VOID(is_init ? check_storage_feature(call) : check_storage_exists(call));
+  const ChangeResult change = co_await plan_new_disks(call, request.disks, is_init);
+  co_return co_await record_change(call, request.consent, change);
 }
 
-ApiTask create_storage_bucket(ApiCall& call) {
+StoragePlanTask remove_storage_disks(ApiCall& call, api::StorageRemoval request) {
+  CO_TRY_VOID(check_storage_exists(call));
+  const std::string disk = request.disk.value_or("");
+  CO_TRY(const auto devices, named_devices(request.node, disk));
+  const container::Words host(1, request.node);
+  core::Result<container::HostSurveys> surveys;
+  if (request.disk) surveys = co_await call.options.modules.storage->survey(devices, host);
+  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
+  const ChangeResult change = plan_storage_remove(call.service.view()->ceph, report, request.node,
+                                                  disk, surveys.value_or(container::HostSurveys()));
+  co_return co_await record_change(call, request.consent, change);
+}
+
+StoragePlanTask replace_storage_disk(ApiCall& call, api::StorageReplacement request) {
+  CO_TRY_VOID(check_storage_exists(call));
   StorageModule& storage = *call.options.modules.storage;
-  CO_TRY_VOID(check_names(call.body, {"name"}));
-  CO_TRY(const std::string name, required_text(call.body, "name"));
+  CO_TRY(const NewDisk disk, device_of_node(request.disk.node, request.disk.device));
+  CO_TRY(auto disks, named_devices(disk.node, request.old));
+  disks.push_back(disk);
+  CO_TRY(const container::HostSurveys surveys, co_await storage.survey(disks, container::Words()));
+  CO_TRY(const auto report, co_await report_for_check(storage));
+  const ChangeResult change = plan_storage_replace(call.service.view()->ceph, report, request.old,
+                                                   disk, surveys, storage.context().random);
+  co_return co_await record_change(call, request.consent, change);
+}
+
+StoragePlanTask restart_storage(ApiCall& call, api::StorageRestart request) {
+  CO_TRY_VOID(check_storage_exists(call));
+  const std::optional<std::string>& only = request.node;
+  CO_TRY(const auto report, co_await report_for_check(*call.options.modules.storage));
+  const container::StatePtr view = call.service.view();
+  if (only) CO_TRY_VOID(existing_node(*view, *only));
+  container::Words nodes;
+  for (const auto& [id, node] : view->nodes) {
+    const bool has_daemons =
+        view->ceph.members.contains(node.name) || node.facts.drives.contains(container::kCephDrive);
+    if (only ? node.name != *only : !has_daemons) continue;
+    if (!node.is_reachable) {
+      co_return core::fail(Errc::conflict, fmt::format("node {} is unreachable", node.name),
+                           "bring it back before you restart the storage");
+    }
+    nodes.push_back(node.name);
+  }
+  const ChangeResult change = plan_storage_restart(view->ceph, report, nodes);
+  co_return co_await record_change(call, request.consent, change);
+}
+
+StoragePlanTask forget_storage(ApiCall& call, api::PlainStorageChange request) {
+  CO_TRY_VOID(check_storage_exists(call));
+  const container::StatePtr view = call.service.view();
+  CephChange change;
+  change.row.version = view->ceph.version;
+  change.plan.push_back("stop managing and monitoring the Ceph cluster " + view->ceph.fsid);
+  change.plan.emplace_back("leave Ceph, its data and the drive as they are");
+  change.event = "an operator made the cluster forget its storage";
+  co_return co_await record_change(call, request.consent, change);
+}
+
+StoragePlanTask wipe_storage_disk(ApiCall& call, api::StorageWipe request) {
+  CO_TRY_VOID(check_storage_feature(call));
+  CO_TRY(const CephChange change, co_await request_wipe(call, request, container::Words()));
+  CO_TRY(const bool is_due, is_change_due(request.consent, change));
+  if (is_due) CO_TRY_VOID(co_await request_wipe(call, request, change.plan));
+  co_return storage_plan_of(change);
+}
+
+StoragePlanTask protect_storage(ApiCall& call, api::PlainStorageChange request) {
+  CO_TRY_VOID(check_storage_feature(call));
+  CO_TRY(const CephChange change, co_await plan_protection(call));
+  CO_TRY(const bool is_due, is_change_due(request.consent, change));
+  if (is_due) CO_TRY_VOID(co_await apply_protection(call, change));
+  co_return storage_plan_of(change);
+}
+
+ports::Task<core::Result<api::StorageBucket>> create_storage_bucket(ApiCall& call,
+                                                                    api::NewStorageBucket bucket) {
+  StorageModule& storage = *call.options.modules.storage;
+  const std::string& name = bucket.name;
   if (!container::stream_stack::is_bucket_name(name)) {
     co_return core::fail(Errc::invalid,
                          fmt::format("the bucket name '{:.80}' must have 3 to 63 lowercase "
@@ -341,17 +315,18 @@ ApiTask create_storage_bucket(ApiCall& call) {
   const container::StatePtr view = call.service.view();
   const auto node = find_node_id(*view, ceph_coordinator(*view));
   if (!node) co_return core::fail(Errc::unavailable, "no host of the storage is reachable");
-  const StorageCall request{.kind = StorageCall::Kind::bucket, .bucket = name};
-  const auto keys = co_await call_storage<container::BucketKeys>(storage.context(), *node, request);
+  const BucketRequest request{name};
+  const auto keys =
+      co_await call_if_reachable(storage.context(), *node, request, kStorageCallTimeout);
   if (!keys) {  // The request can be repeated, whatever it did.
     const Errc code = keys.error().code == Errc::unknown ? Errc::unavailable : keys.error().code;
     co_return core::fail(code, keys.error().context);
   }
-  co_return ApiJson{{"name", name},
-                    {"port", container::kCephGatewayPort},
-                    {"region", "us-east-1"},
-                    {"access_key", keys->access_key},
-                    {"secret_key", keys->secret_key}};
+  co_return api::StorageBucket{.name = name,
+                               .port = container::kCephGatewayPort,
+                               .region = "us-east-1",
+                               .access_key = keys->access_key,
+                               .secret_key = keys->secret_key};
 }
 
 ports::Task<core::Result<std::string>> check_storage_without(ApiCall& call, std::string node) {

@@ -2,26 +2,26 @@
 
 #include <string>
 
+#include "containers/model/api/storage.h"
 #include "containers/service/api/api_call.h"
 
 namespace drivers {
 
-enum class StorageChange : std::uint8_t {
-  init,
-  add,
-  remove,
-  replace,
-  restart,
-  forget,
-  wipe,
-  protect
-};
+using StoragePlanTask = ports::Task<core::Result<api::StoragePlan>>;
 
-/// Checks a change and records it, unless the body has `dry_run`. The keepers do the work,
-/// except that `wipe` and `protect` are done on return.
-core::Result<ApiTask> change_storage(ApiCall& call, StorageChange change);
+// These check a change and record it, unless the request has `dry_run`. The keepers do the work,
+// except that wiping and protecting are done on return.
 
-ApiTask create_storage_bucket(ApiCall& call);
+StoragePlanTask add_storage_disks(ApiCall& call, bool is_init, api::NewStorageDisks request);
+StoragePlanTask remove_storage_disks(ApiCall& call, api::StorageRemoval request);
+StoragePlanTask replace_storage_disk(ApiCall& call, api::StorageReplacement request);
+StoragePlanTask restart_storage(ApiCall& call, api::StorageRestart request);
+StoragePlanTask forget_storage(ApiCall& call, api::PlainStorageChange request);
+StoragePlanTask wipe_storage_disk(ApiCall& call, api::StorageWipe request);
+StoragePlanTask protect_storage(ApiCall& call, api::PlainStorageChange request);
+
+ports::Task<core::Result<api::StorageBucket>> create_storage_bucket(ApiCall& call,
+                                                                    api::NewStorageBucket bucket);
 
 /// Fails if the storage needs the node's machine. Returns a warning if the node has disks in it.
 ports::Task<core::Result<std::string>> check_storage_without(ApiCall& call, std::string node);

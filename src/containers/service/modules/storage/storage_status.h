@@ -1,10 +1,11 @@
 #pragma once
 
+#include "containers/model/api/storage.h"
 #include "containers/service/api/api_call.h"
 
 namespace drivers {
 
 /// `GET /v1/storage`.
-ApiTask show_storage(ApiCall& call);
+ports::Task<core::Result<api::Storage>> show_storage(ApiCall& call);
 
 }  // namespace drivers

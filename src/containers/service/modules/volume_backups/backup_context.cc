@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "base/core/encoding/codec.h"
 #include "containers/model/volume_backups/backup_job_plan.h"
 #include "containers/model/volume_backups/backup_settings.h"
 #include "containers/service/modules/node_poll.h"
@@ -35,7 +34,7 @@ core::Result<ports::RepositoryAccess> BackupContext::access() const {
   return found;
 }
 
-ports::Task<core::Result<std::uint64_t>> BackupContext::send(core::NodeId node, BackupCall call,
+ports::Task<core::Result<std::uint64_t>> BackupContext::send(core::NodeId node, NodeMessage request,
                                                              core::Time timeout) const {
   const container::StatePtr state = view();
   const container::NodeRow* row = find_node(*state, node);
@@ -43,12 +42,10 @@ ports::Task<core::Result<std::uint64_t>> BackupContext::send(core::NodeId node, 
   if (!state->nodes.contains(node)) {
     co_return core::fail(core::Errc::conflict, fmt::format("node {} is not a member", name));
   }
-  call.applied = state->applied;
-  std::string message = core::encoded(call);
   // The margin lets the node report its own timeout, which names the cause.
-  const auto response = co_await request_if_reachable(
-      jobs, node, NodeRequest::volume_backups, std::move(message), timeout + 2 * kJobCallWait);
-  if (response) co_return core::decoded<std::uint64_t>(*response);
+  const auto response =
+      co_await send_if_reachable(jobs, node, std::move(request), timeout + 2 * kJobCallWait);
+  if (response) co_return ports::decode_reply<std::uint64_t>(response);
   co_return core::fail(response.error(),
                        fmt::format("node {}: {}", name, response.error().context));
 }

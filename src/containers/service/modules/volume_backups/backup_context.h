@@ -16,24 +16,47 @@
 
 namespace drivers {
 
-/// A request of volume backups or quotas. Sent between nodes: fields and enumerators are only ever
-/// appended. The response is a number, which only `quota` uses.
-struct BackupCall {
-  enum class Kind : std::uint8_t {
-    check,   // Opens the repository.
-    flush,   // Flushes the volumes of `job`.
-    freeze,  // Freezes the containers of `runs`, and then flushes the volumes of `job`.
-    thaw,    // Fails unless they have been frozen since, until this node knew `snapshot`.
-    quota,   // As CephfsVolumes::apply_quota().
-  };
-  Kind kind = Kind::check;
+/// BackupContext::send() sets each request's `applied`. Only ApplyQuota uses the reply's number.
+struct BackupCallLayout {
+  std::uint8_t number = 0;
   core::Index applied{};  // The sender's view. The receiver's must be at least as new.
   core::Index job{};
   std::uint32_t attempt = 0;
   std::vector<container::Run> runs = {};
-  container::DriveSnapshot snapshot = {};  // Without a name: none was made.
+  container::DriveSnapshot snapshot = {};
   container::Storage storage = {};
   std::optional<std::uint64_t> quota_bytes = std::nullopt;
+};
+
+/// Opens the repository.
+struct CheckRepository {
+  core::Index applied{};
+  using Reply = std::uint64_t;
+  static constexpr NodeCall<BackupCallLayout> kCall{NodeRequest::volume_backups, 0};
+};
+
+template <std::uint8_t kNumber>
+struct WriterRequest {
+  core::Index applied{};
+  core::Index job{};
+  std::uint32_t attempt = 0;
+  std::vector<container::Run> runs = {};
+  container::DriveSnapshot snapshot = {};  // Without a name: none was made.
+  using Reply = std::uint64_t;
+  static constexpr NodeCall<BackupCallLayout> kCall{NodeRequest::volume_backups, kNumber};
+};
+
+using FlushWriters = WriterRequest<1>;   // Flushes the volumes of `job`.
+using FreezeWriters = WriterRequest<2>;  // Freezes the containers of `runs`, and then flushes.
+using ThawWriters = WriterRequest<3>;    // Fails unless they stayed frozen until it saw `snapshot`.
+
+/// As CephfsVolumes::apply_quota().
+struct ApplyQuota {
+  core::Index applied{};
+  container::Storage storage = {};
+  std::optional<std::uint64_t> quota_bytes = std::nullopt;
+  using Reply = std::uint64_t;
+  static constexpr NodeCall<BackupCallLayout> kCall{NodeRequest::volume_backups, 4};
 };
 
 /// How long a node may take for one call to the repository or to a drive, if a client waits for it.
@@ -53,7 +76,13 @@ struct BackupContext {
   core::Result<ports::RepositoryAccess> access() const;
 
   /// Sends a call once. The error names the node.
-  ports::Task<core::Result<std::uint64_t>> send(core::NodeId node, BackupCall call,
+  template <class Request>
+  ports::Task<core::Result<std::uint64_t>> send(core::NodeId node, Request request,
+                                                core::Time timeout) const {
+    request.applied = view()->applied;
+    return send(node, encode_request(std::move(request)), timeout);
+  }
+  ports::Task<core::Result<std::uint64_t>> send(core::NodeId node, NodeMessage request,
                                                 core::Time timeout) const;
 
   /// Cancels the task after the timeout, and then returns an error about `activity`.

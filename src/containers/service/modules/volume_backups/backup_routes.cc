@@ -8,10 +8,8 @@
 
 #include "containers/model/volume_backups/backup_job_plan.h"
 #include "containers/model/volume_backups/restore_choice.h"
-#include "containers/service/api/asked.h"
 #include "containers/service/api/json/backups_json.h"
 #include "containers/service/modules/volume_backups/volume_backups_module.h"
-#include "containers/service/modules/volume_jobs/job_routes.h"
 #include "containers/service/modules/volume_jobs/storage_check.h"
 
 namespace drivers {
@@ -26,74 +24,34 @@ using ports::Task;
 
 constexpr std::size_t kSnapshotIdDigits = 64;
 
-ApiJson snapshot_json(const VolumeSnapshot& snapshot) {
-  return {{"id", snapshot.id},         {"time", time_json(snapshot.at_ms)},
-          {"volume", snapshot.volume}, {"node", snapshot.node},
-          {"stack", snapshot.stack},   {"cluster", snapshot.cluster}};
-}
-
 Task<Result<std::vector<VolumeSnapshot>>> read_snapshots(const BackupContext& context) {
   CO_TRY(ports::RepositoryAccess access, context.access());
   co_return co_await context.repository.list(std::move(access));
 }
 
-ApiTask begin_planned_job(VolumeBackupsModule& module, VolumeJob job, core::Index seen) {
+VolumeJobTask begin_planned_job(VolumeBackupsModule& module, VolumeJob job, core::Index seen) {
   CO_TRY(const core::Index id, co_await module.begin(job, seen));
   co_return with_job_instances(*module.context().view(), id, job);
 }
 
-ApiTask begin_backup_of(VolumeBackupsModule& module, std::string volume, std::string node) {
-  const container::StatePtr view = module.context().view();
-  CO_TRY(const container::BackupGroup group, backup_group_of(*view, volume, node));
-  CO_TRY(VolumeJob job, plan_backup_job(*view, group));
-  co_return co_await begin_planned_job(module, std::move(job), view->applied);
-}
-
-ApiTask plan_restore_of(const BackupContext& context, container::RestoreSelection selection) {
-  CO_TRY(const std::vector<VolumeSnapshot> snapshots, co_await read_snapshots(context));
-  const container::StatePtr view = context.view();
-  CO_TRY(const container::RestoreChoice choice,
-         choose_restore(*view, selection, snapshots, context.jobs.plausible_now().date_ms()));
-  ApiJson groups = ApiJson::array();
-  for (const std::vector<RestoreItem>& group : choice.groups) {
-    ApiJson volumes = ApiJson::array();
-    for (const RestoreItem& item : group) {
-      volumes.push_back({{"name", item.volume.name},
-                         {"node", item.volume.node},
-                         {"snapshot", item.snapshot.id},
-                         {"time", time_json(item.snapshot.at_ms)},
-                         {"cluster", item.snapshot.cluster}});
-    }
-    groups.push_back(ApiJson{{"volumes", std::move(volumes)}});
-  }
-  co_return ApiJson{{"groups", std::move(groups)}, {"warnings", choice.warnings}};
-}
-
-Result<std::vector<RestoreItem>> read_restore_items(const ApiJson& body) {
-  const ApiJson volumes = body.value("volumes", ApiJson());
-  if (!volumes.is_array()) return core::fail(Errc::invalid, "'volumes' must be a list");
+Result<std::vector<RestoreItem>> restore_items_of(const api::NewVolumeRestore& request) {
   std::vector<RestoreItem> items;
-  for (const ApiJson& volume : volumes) {
-    if (!volume.is_object()) return core::fail(Errc::invalid, "each volume must be an object");
-    TRY_VOID(check_names(volume, {"name", "node", "snapshot", "time", "cluster"}));
-    TRY(const auto name, text_in(volume, "name"));
-    TRY(const auto node, text_in(volume, "node"));
-    TRY(const auto id, text_in(volume, "snapshot"));
-    const auto is_listed = [&name](const RestoreItem& item) { return item.volume.name == name; };
-    if (!name || !id || id->size() != kSnapshotIdDigits ||
-        id->find_first_not_of("0123456789abcdef") != std::string::npos ||
+  for (const api::VolumeToRestore& volume : request.volumes) {
+    const auto is_listed = [&](const RestoreItem& item) { return item.volume.name == volume.name; };
+    if (volume.snapshot.size() != kSnapshotIdDigits ||
+        volume.snapshot.find_first_not_of("0123456789abcdef") != std::string::npos ||
         std::ranges::any_of(items, is_listed)) {
       return core::fail(Errc::invalid,
                         "each volume needs its own 'name', and a 'snapshot' of 64 hexadecimal "
                         "digits");
     }
-    items.push_back({{*name, node.value_or("")}, {.id = *id}});
+    items.push_back({{volume.name, volume.node}, {.id = volume.snapshot}});
   }
   return items;
 }
 
-ApiTask begin_restore_of(VolumeBackupsModule& module, std::vector<RestoreItem> items,
-                         std::string node, bool may_replace) {
+VolumeJobTask begin_restore_of(VolumeBackupsModule& module, std::vector<RestoreItem> items,
+                               std::string node, bool may_replace) {
   const container::StatePtr view = module.context().view();
   CO_TRY(VolumeJob job, plan_restore_job(*view, items, node));
   if (!may_replace) {
@@ -111,7 +69,7 @@ ApiTask begin_restore_of(VolumeBackupsModule& module, std::vector<RestoreItem> i
 
 }  // namespace
 
-ApiJson volume_backups_json(const ApiMoment& now) {
+api::VolumeBackupStatus volume_backup_status(const ApiMoment& now) {
   const container::State& state = *now.view;
   std::map<container::VolumeKey, std::size_t> numbers;
   std::size_t number = 0;
@@ -119,65 +77,76 @@ ApiJson volume_backups_json(const ApiMoment& now) {
     ++number;
     for (const container::VolumeKey& key : group.volumes) numbers[key] = number;
   }
-  ApiJson volumes = ApiJson::array();
+  std::vector<api::VolumeWithBackup> volumes;
   for (const auto& [key, row] : state.volumes.rows) {
     if (row.is_retired()) continue;
-    ApiJson volume{{"name", key.name}, {"node", key.node}, {"stack", row.stack}};
-    volume["group"] = numbers.contains(key) ? ApiJson(numbers.at(key)) : ApiJson();
-    volume["backup"] = backup_status_json(state, key, now.date_ms());
-    volumes.push_back(std::move(volume));
+    volumes.push_back({.name = key.name,
+                       .node = key.node,
+                       .stack = row.stack,
+                       .group = unless_zero(numbers[key]),
+                       .backup = volume_backup_of(state, key, now.date_ms())});
   }
-  const core::Index job = running_backup(state);
-  return {{"repository", text_or_null(state.volume_backups.settings.repository)},
-          {"job", job == core::Index{} ? ApiJson() : ApiJson(core::raw(job))},
-          {"volumes", std::move(volumes)},
-          {"warnings", volume_backup_warnings(state, now.date_ms())}};
+  return {.repository = unless_empty(state.volume_backups.settings.repository),
+          .job = unless_zero(core::raw(running_backup(state))),
+          .volumes = std::move(volumes),
+          .warnings = warnings_of(volume_backup_problems(state, now.date_ms()))};
 }
 
-Result<ApiTask> begin_volume_backup(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {"volume", "node"}));
-  TRY(const auto volume, text_in(body, "volume"));
-  TRY(const auto node, text_in(body, "node"));
-  if (!volume) return core::fail(Errc::invalid, "'volume' is required");
-  return begin_backup_of(*call.options.modules.volume_backups, *volume, node.value_or(""));
+VolumeJobTask begin_volume_backup(ApiCall& call, api::NewVolumeBackup request) {
+  const container::StatePtr view = call.service.view();
+  CO_TRY(const container::BackupGroup group, backup_group_of(*view, request.volume, request.node));
+  CO_TRY(VolumeJob job, plan_backup_job(*view, group));
+  co_return co_await begin_planned_job(*call.options.modules.volume_backups, std::move(job),
+                                       view->applied);
 }
 
-ApiTask list_volume_snapshots(ApiCall& call) {
+Task<Result<api::VolumeSnapshotList>> list_volume_snapshots(ApiCall& call) {
+  api::VolumeSnapshotList list;
   if (const auto required = require_backup_repository(*call.service.view()); !required) {
-    co_return ApiJson{{"snapshots", ApiJson::array()},
-                      {"warnings", container::Words(1, required.error().context)}};
+    list.warnings.push_back(required.error().context);
+    co_return list;
   }
   CO_TRY(const std::vector<VolumeSnapshot> snapshots,
          co_await read_snapshots(call.options.modules.volume_backups->context()));
-  ApiJson list = ApiJson::array();
-  for (const VolumeSnapshot& snapshot : snapshots) list.push_back(snapshot_json(snapshot));
-  co_return ApiJson{{"snapshots", std::move(list)}, {"warnings", ApiJson::array()}};
+  for (const VolumeSnapshot& one : snapshots) {
+    list.snapshots.push_back({.id = one.id,
+                              .time = time_text(one.at_ms),
+                              .volume = one.volume,
+                              .node = one.node,
+                              .stack = one.stack,
+                              .cluster = one.cluster});
+  }
+  co_return list;
 }
 
-Result<ApiTask> plan_volume_restore_request(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {"volumes", "stack", "all", "snapshot", "node"}));
-  const ApiJson volumes = body.value("volumes", ApiJson::array());
-  if (!is_text_list(volumes)) return core::fail(Errc::invalid, "'volumes' must be a list of names");
-  TRY(const auto stack, text_in(body, "stack"));
-  TRY(const bool is_all, flag_in(body, "all", false));
-  TRY(const auto snapshot, text_in(body, "snapshot"));
-  TRY(const auto node, text_in(body, "node"));
-  if (snapshot == "") return core::fail(Errc::invalid, "'snapshot' must not be empty");
-  return plan_restore_of(call.options.modules.volume_backups->context(),
-                         {volumes.get<container::Words>(), stack.value_or(""), is_all,
-                          snapshot.value_or(""), node.value_or("")});
+Task<Result<api::VolumeRestorePlan>> plan_volume_restore_request(
+    ApiCall& call, api::VolumeRestoreSelection request) {
+  if (request.snapshot == "") co_return core::fail(Errc::invalid, "'snapshot' must not be empty");
+  const BackupContext& context = call.options.modules.volume_backups->context();
+  CO_TRY(const std::vector<VolumeSnapshot> snapshots, co_await read_snapshots(context));
+  const container::RestoreSelection selection{request.volumes, request.stack, request.all,
+                                              request.snapshot.value_or(""), request.node};
+  CO_TRY(const container::RestoreChoice choice,
+         choose_restore(*context.view(), selection, snapshots,
+                        context.jobs.plausible_now().date_ms()));
+  api::VolumeRestorePlan plan{.groups = {}, .warnings = choice.warnings};
+  for (const std::vector<RestoreItem>& group : choice.groups) {
+    std::vector<api::RestoredVolume>& volumes = plan.groups.emplace_back().volumes;
+    for (const RestoreItem& item : group) {
+      volumes.push_back({.name = item.volume.name,
+                         .node = item.volume.node,
+                         .snapshot = item.snapshot.id,
+                         .time = time_text(item.snapshot.at_ms),
+                         .cluster = item.snapshot.cluster});
+    }
+  }
+  co_return plan;
 }
 
-Result<ApiTask> begin_volume_restore(ApiCall& call) {
-  TRY(const ApiJson body, body_object(call.exchange.request().body));
-  TRY_VOID(check_names(body, {"volumes", "node", "replace"}));
-  TRY(std::vector<RestoreItem> items, read_restore_items(body));
-  TRY(const auto node, text_in(body, "node"));
-  TRY(const bool may_replace, flag_in(body, "replace", false));
-  return begin_restore_of(*call.options.modules.volume_backups, std::move(items), node.value_or(""),
-                          may_replace);
+Result<VolumeJobTask> begin_volume_restore(ApiCall& call, api::NewVolumeRestore request) {
+  TRY(std::vector<RestoreItem> items, restore_items_of(request));
+  return begin_restore_of(*call.options.modules.volume_backups, std::move(items),
+                          std::move(request.node), request.replace);
 }
 
 }  // namespace drivers

@@ -1,15 +1,17 @@
 #pragma once
 
-#include "containers/service/api/api_call.h"
+#include "containers/model/api/volume_backups.h"
+#include "containers/service/modules/volume_jobs/job_routes.h"
 
 namespace drivers {
 
 // The handlers of volume backups and restores. api_routes.cc describes each.
 
-ApiJson volume_backups_json(const ApiMoment& now);
-core::Result<ApiTask> begin_volume_backup(ApiCall& call);
-ApiTask list_volume_snapshots(ApiCall& call);
-core::Result<ApiTask> plan_volume_restore_request(ApiCall& call);
-core::Result<ApiTask> begin_volume_restore(ApiCall& call);
+api::VolumeBackupStatus volume_backup_status(const ApiMoment& now);
+VolumeJobTask begin_volume_backup(ApiCall& call, api::NewVolumeBackup request);
+ports::Task<core::Result<api::VolumeSnapshotList>> list_volume_snapshots(ApiCall& call);
+ports::Task<core::Result<api::VolumeRestorePlan>> plan_volume_restore_request(
+    ApiCall& call, api::VolumeRestoreSelection request);
+core::Result<VolumeJobTask> begin_volume_restore(ApiCall& call, api::NewVolumeRestore request);
 
 }  // namespace drivers

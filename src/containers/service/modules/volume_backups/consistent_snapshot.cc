@@ -13,20 +13,27 @@ namespace {
 using core::Result;
 using ports::Task;
 
-/// Sends the call to all nodes at once, waits for all of them, and returns the first error.
-Task<Result<void>> call_writer_nodes(const BackupContext& context,
-                                     container::SnapshotWriters writers, BackupCall call,
-                                     core::Time timeout) {
-  TaskGroup<core::NodeId, Result<std::uint64_t>> calls(context.jobs.logic);
-  for (const auto& [node, runs] : writers) {
-    call.runs = runs;
-    calls.start(node, context.send(node, call, timeout));
-  }
+using WriterCalls = TaskGroup<core::NodeId, Result<std::uint64_t>>;
+
+Task<Result<void>> first_writer_error(WriterCalls calls) {
   const auto results = co_await calls.results();
   for (const auto& result : results) {
     if (!result.second) co_return tl::unexpected(result.second.error());
   }
   co_return Result<void>();
+}
+
+/// Sends the call to all nodes at once, waits for all of them, and returns the first error.
+template <class Request>
+Task<Result<void>> call_writer_nodes(const BackupContext& context,
+                                     const container::SnapshotWriters& writers, Request call,
+                                     core::Time timeout) {
+  WriterCalls calls(context.jobs.logic);
+  for (const auto& [node, runs] : writers) {
+    call.runs = runs;
+    calls.start(node, context.send(node, call, timeout));
+  }
+  return first_writer_error(std::move(calls));
 }
 
 }  // namespace
@@ -37,21 +44,21 @@ Task<Result<void>> take_consistent_snapshot(const BackupContext& context, core::
   const container::SnapshotWriters writers = snapshot_writers(*view, job);
   const container::DriveSnapshot snapshot = drive_snapshot_of(*view, id, job);
   const core::Time timeout = core::from_ms(view->volume_backups.settings.freeze_timeout_ms);
-  BackupCall call{.kind = BackupCall::Kind::flush, .job = id, .attempt = job.attempt};
+  const FlushWriters flush{.job = id, .attempt = job.attempt};
   // This also keeps the writers from being frozen while one of the nodes cannot take part.
-  CO_TRY_VOID(co_await call_writer_nodes(context, writers, call, kEarlyFlushTimeout));
+  CO_TRY_VOID(co_await call_writer_nodes(context, writers, flush, kEarlyFlushTimeout));
 
   const core::Time began = context.jobs.timers.now();
-  call.kind = BackupCall::Kind::freeze;
-  Result<void> taken = co_await call_writer_nodes(context, writers, call, timeout);
+  const FreezeWriters freeze{.job = id, .attempt = job.attempt};
+  Result<void> taken = co_await call_writer_nodes(context, writers, freeze, timeout);
   if (taken) {
     std::string activity = "creating the CephFS snapshot";
     auto creation = context.cephfs.create_snapshot(snapshot);
     taken = co_await context.within(timeout, std::move(activity), std::move(creation));
   }
-  call.kind = BackupCall::Kind::thaw;
-  if (taken) call.snapshot = snapshot;
-  const Result<void> held = co_await call_writer_nodes(context, writers, call, timeout);
+  ThawWriters thaw{.job = id, .attempt = job.attempt};
+  if (taken) thaw.snapshot = snapshot;
+  const Result<void> held = co_await call_writer_nodes(context, writers, thaw, timeout);
   CO_TRY_VOID(taken);
   CO_TRY_VOID(held);
   if (!writers.empty()) {

@@ -8,7 +8,6 @@
 #include "containers/model/volume_backups/backup_settings.h"
 #include "containers/model/volume_backups/quotas.h"
 #include "containers/model/volumes/volume_placement.h"
-#include "containers/service/api/asked.h"
 #include "containers/service/api/json/backups_json.h"
 #include "containers/service/modules/volume_backups/volume_backups_module.h"
 #include "containers/service/task_group.h"
@@ -42,8 +41,7 @@ Task<Result<void>> change_backup_settings(const ApiCall& call, container::Texts 
 
 /// The request's field, or else the secret that the cluster has.
 Result<std::string> given_or_stored_secret(const ApiCall& call, const char* field,
-                                           const char* secret) {
-  TRY(auto text, text_in(call.body, field));
+                                           std::optional<std::string> text, const char* secret) {
   if (!text) return read_backup_secret(backup_context_of(call).jobs, secret);
   while (text->ends_with('\n') || text->ends_with('\r')) text->pop_back();
   if (text->empty() || text->size() > kMaxBackupSecretBytes ||
@@ -80,12 +78,12 @@ Task<Result<std::string>> open_chosen_repository(const BackupContext& context,
 Task<container::Words> repository_warnings(const BackupContext& context) {
   const container::StatePtr view = context.view();
   TaskGroup<core::NodeId, Result<std::uint64_t>> checks(context.jobs.logic);
-  const BackupCall check{.kind = BackupCall::Kind::check};
   for (const auto& node : view->nodes) {
-    checks.start(node.first, context.send(node.first, check, kBackupCallTimeout));
+    checks.start(node.first, context.send(node.first, CheckRepository(), kBackupCallTimeout));
   }
   const auto results = co_await checks.results();
-  container::Words warnings = volume_backup_warnings(*view, context.jobs.plausible_now().date_ms());
+  container::Words warnings =
+      warnings_of(volume_backup_problems(*view, context.jobs.plausible_now().date_ms()));
   for (const auto& result : results) {
     if (!result.second) warnings.push_back(result.second.error().context);
   }
@@ -105,19 +103,6 @@ Result<std::string> existing_volume(const State& state, const std::string& addre
                     "see `clouduler volume ls`");
 }
 
-Result<container::BackupRule> read_backup_rule(const ApiJson& body) {
-  TRY_VOID(check_names(body, {"method", "command", "service"}));
-  TRY(const auto method, text_in(body, "method"));
-  TRY(const auto service, text_in(body, "service"));
-  const ApiJson command = body.value("command", ApiJson::array());
-  if (!is_text_list(command)) return core::fail(Errc::invalid, "'command' must be a list of words");
-  container::BackupRule rule{.command = command.get<container::Words>(),
-                             .service = service.value_or("")};
-  TRY(rule.method, container::parse_backup_method(method.value_or("")));
-  TRY_VOID(check_backup_rule(rule));
-  return rule;
-}
-
 Result<void> check_rule_fits(const State& state, const std::string& name,
                              const container::BackupRule& rule) {
   const auto& [key, row] = copies_of(state.volumes, name).front();
@@ -135,12 +120,13 @@ Result<void> check_rule_fits(const State& state, const std::string& name,
                     "choose stop or command");
 }
 
-ApiTask propose_volume_policy(const ApiCall& call, container::SetVolumePolicy command) {
+Task<Result<api::VolumeName>> propose_volume_policy(const ApiCall& call,
+                                                    container::SetVolumePolicy command) {
   const std::string name = command.volume;
   const std::string subject = "volume " + name;
   command.at_ms = call.timers.wall_now();
   CO_TRY_VOID(co_await call.propose(std::move(command), subject));
-  co_return ApiJson{{"name", name}};
+  co_return api::VolumeName{.name = name};
 }
 
 /// Applies the quota on the volume's keeper, and returns the bytes in use.
@@ -152,50 +138,45 @@ Task<Result<std::uint64_t>> send_quota_call(const BackupContext& context, std::s
     co_return core::fail(Errc::conflict,
                          "the volume has no data on a cephfs drive that a node can reach");
   }
-  const BackupCall call{.kind = BackupCall::Kind::quota,
-                        .storage = view->volumes.rows.at({name, ""}).storage,
-                        .quota_bytes = bytes};
+  const ApplyQuota call{.storage = view->volumes.rows.at({name, ""}).storage, .quota_bytes = bytes};
   co_return co_await context.send(member_named(*view, keeper), call, kBackupCallTimeout);
 }
 
-ApiJson volume_quota_json(const std::string& name, std::uint64_t quota_bytes,
-                          const Result<std::uint64_t>& used) {
-  return {{"name", name},
-          {"quota_bytes", quota_bytes == 0 ? ApiJson() : ApiJson(quota_bytes)},
-          {"used_bytes", used ? ApiJson(*used) : ApiJson()},
-          {"problem", used ? ApiJson() : ApiJson(used.error().context)}};
+api::VolumeQuota volume_quota(const std::string& name, std::uint64_t quota_bytes,
+                              const Result<std::uint64_t>& used) {
+  return {.name = name,
+          .quota_bytes = unless_zero(quota_bytes),
+          .used_bytes = used ? std::optional(*used) : std::nullopt,
+          .problem = used ? std::nullopt : std::optional(used.error().context)};
 }
 
 }  // namespace
 
-ApiTask set_backup_settings(ApiCall& call) {
+Task<Result<api::VolumeBackupSettings>> set_backup_settings(
+    ApiCall& call, std::map<std::string, api::Nullable<std::string>> request) {
   container::Texts changes;
-  for (const auto& item : call.body.items()) {
-    CO_TRY(const auto text, text_in(call.body, item.key()));
-    changes[item.key()] = text.value_or("");
-  }
+  for (auto& [name, text] : request) changes[name] = std::move(text).value_or("");
   CO_TRY_VOID(co_await change_backup_settings(call, std::move(changes)));
-  co_return backup_settings_json(*call.service.view());
+  co_return volume_backup_settings(*call.service.view());
 }
 
-ApiTask set_backup_repository(ApiCall& call) {
+Task<Result<api::VolumeBackupSettings>> set_backup_repository(ApiCall& call,
+                                                              api::VolumeBackupRepository request) {
   const BackupContext& context = backup_context_of(call);
   CO_TRY_VOID(context.view()->cluster.require(container::feature::kVolumeBackups));
-  CO_TRY_VOID(check_names(call.body, {"repository", "password", "s3_credentials", "create"}));
-  CO_TRY(const auto location, text_in(call.body, "repository"));
-  CO_TRY(const bool may_create, flag_in(call.body, "create", false));
-  ports::RepositoryAccess access{.location = location.value_or("")};
+  ports::RepositoryAccess access{.location = request.repository};
   CO_TRY_VOID(container::check_repository_location(access.location));
-  CO_TRY(access.password,
-         given_or_stored_secret(call, "password", container::kBackupPasswordSecret));
+  CO_TRY(access.password, given_or_stored_secret(call, "password", request.password,
+                                                 container::kBackupPasswordSecret));
   std::string credentials;
   if (container::is_s3_repository(access.location)) {
-    CO_TRY(credentials, given_or_stored_secret(call, "s3_credentials", container::kBackupS3Secret));
+    CO_TRY(credentials, given_or_stored_secret(call, "s3_credentials", request.s3_credentials,
+                                               container::kBackupS3Secret));
     CO_TRY(access.variables, container::parse_s3_credentials(credentials));
-  } else if (call.body.contains("s3_credentials")) {
+  } else if (request.s3_credentials) {
     co_return core::fail(Errc::invalid, "S3 credentials need a repository that begins with s3:");
   }
-  CO_TRY(access.id, co_await open_chosen_repository(context, access, may_create));
+  CO_TRY(access.id, co_await open_chosen_repository(context, access, request.create));
 
   std::string name = container::kBackupPasswordSecret;
   CO_TRY_VOID(co_await store_backup_secret(call, name, access.password));
@@ -210,28 +191,29 @@ ApiTask set_backup_repository(ApiCall& call) {
                                              "fail until you repeat the command");
   }
   const container::Words warnings = co_await repository_warnings(context);
-  ApiJson response = backup_settings_json(*context.view());
-  response["warnings"] = warnings;
+  api::VolumeBackupSettings response = volume_backup_settings(*context.view());
+  response.warnings = warnings;
   co_return response;
 }
 
-ApiTask set_backup_method(ApiCall& call) {
+Task<Result<api::VolumeName>> set_backup_method(ApiCall& call, api::VolumeBackupMethod request) {
   const container::StatePtr view = call.service.view();
   container::SetVolumePolicy command;
-  CO_TRY(command.backup, read_backup_rule(call.body));
+  command.backup = {.command = request.command, .service = request.service};
+  CO_TRY(command.backup->method, container::parse_backup_method(request.method.text));
+  CO_TRY_VOID(check_backup_rule(*command.backup));
   CO_TRY(command.volume, existing_volume(*view, call.name));
   CO_TRY_VOID(check_rule_fits(*view, command.volume, *command.backup));
   co_return co_await propose_volume_policy(call, std::move(command));
 }
 
-ApiTask resume_volume_backups(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {}));
+Task<Result<api::VolumeName>> resume_volume_backups(ApiCall& call, http::NoFields /*request*/) {
   container::SetVolumePolicy command{.volume = {}, .resumes = true};
   CO_TRY(command.volume, existing_volume(*call.service.view(), call.name));
   co_return co_await propose_volume_policy(call, std::move(command));
 }
 
-ApiTask list_volume_quotas(ApiCall& call) {
+Task<Result<api::VolumeQuotaList>> list_volume_quotas(ApiCall& call) {
   const container::StatePtr view = call.service.view();
   container::Words names;
   for (const auto& [name, policy] : view->volumes.policies) {
@@ -239,7 +221,7 @@ ApiTask list_volume_quotas(ApiCall& call) {
       names.push_back(name);
     }
   }
-  std::vector<ApiJson> quotas(names.size());
+  std::vector<api::VolumeQuota> quotas(names.size());
   for (std::size_t next = 0; next < names.size();) {
     TaskGroup<std::size_t, Result<std::uint64_t>> reads(call.logic);
     for (const std::size_t end = std::min(next + kQuotaReadsAtOnce, names.size()); next < end;
@@ -249,34 +231,32 @@ ApiTask list_volume_quotas(ApiCall& call) {
     const auto results = co_await reads.results();
     for (const auto& [index, used] : results) {
       const std::string& name = names[index];
-      quotas[index] = volume_quota_json(name, *policy_of(*view, name).quota_bytes, used);
+      quotas[index] = volume_quota(name, *policy_of(*view, name).quota_bytes, used);
     }
   }
-  co_return ApiJson{{"quotas", quotas}};
+  co_return api::VolumeQuotaList{.quotas = std::move(quotas)};
 }
 
-ApiTask set_volume_quota(ApiCall& call) {
-  CO_TRY_VOID(check_names(call.body, {"bytes"}));
-  const ApiJson bytes = call.body.value("bytes", ApiJson(""));
-  if (!bytes.is_null() && (!bytes.is_number_unsigned() || bytes == 0)) {
+Task<Result<api::VolumeQuota>> set_volume_quota(ApiCall& call, api::NewVolumeQuota request) {
+  if (request.bytes && *request.bytes == 0) {
     co_return core::fail(Errc::invalid, "'bytes' must be a positive number, or null for no quota");
   }
   const container::StatePtr view = call.service.view();
   CO_TRY(const container::SetVolumePolicy command,
-         plan_quota(*view, call.name, bytes.is_null() ? 0 : bytes.get<std::uint64_t>()));
+         plan_quota(*view, call.name, request.bytes.value_or(0)));
   // A quota that Ceph refuses is not stored.
   const auto used =
       co_await send_quota_call(backup_context_of(call), command.volume, command.quota_bytes);
-  if (!used && !bytes.is_null() && !quota_keeper_of(*view, command.volume).empty()) {
+  if (!used && request.bytes && !quota_keeper_of(*view, command.volume).empty()) {
     co_return tl::unexpected(used.error());
   }
   const auto stored = co_await propose_volume_policy(call, command);
   if (!stored) {  // No node corrects the quota of a volume whose policy has none.
     const std::uint64_t previous = policy_of(*view, command.volume).quota_bytes.value_or(0);
     (void)co_await send_quota_call(backup_context_of(call), command.volume, previous);
-    co_return stored;
+    co_return tl::unexpected(stored.error());
   }
-  co_return volume_quota_json(command.volume, *command.quota_bytes, used);
+  co_return volume_quota(command.volume, *command.quota_bytes, used);
 }
 
 }  // namespace drivers

@@ -6,7 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "containers/model/volume_backups/backup_job_plan.h"
 #include "containers/model/volume_jobs/job_status.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -35,9 +34,11 @@ Sample volume_gauge(const char* name, const char* help, const container::VolumeK
 
 VolumeBackupsModule::VolumeBackupsModule(const BackupContext& context) : context_(context) {
   context_.jobs.repository_work = &work_;
-  context_.jobs.requests.handle(
-      NodeRequest::volume_backups,
-      [this](core::NodeId, std::string message) { return serve(std::move(message)); });
+  context_.jobs.requests.handle(this, &VolumeBackupsModule::on_check);
+  context_.jobs.requests.handle(this, &VolumeBackupsModule::on_flush);
+  context_.jobs.requests.handle(this, &VolumeBackupsModule::on_freeze);
+  context_.jobs.requests.handle(this, &VolumeBackupsModule::on_thaw);
+  context_.jobs.requests.handle(this, &VolumeBackupsModule::on_quota);
 }
 
 Task<void> VolumeBackupsModule::run() {
@@ -56,7 +57,7 @@ Task<void> VolumeBackupsModule::keep_schedule() {
     if (is_leader) co_await begin_due_backup();
     co_await remove_leftover_snapshots();
     container::Words warnings =
-        volume_backup_warnings(*context_.view(), jobs.plausible_now().date_ms());
+        warnings_of(volume_backup_problems(*context_.view(), jobs.plausible_now().date_ms()));
     for (const std::string& warning : warnings) {
       if (std::ranges::count(logged, warning) == 0) jobs.log_warning(warning);
     }
@@ -88,9 +89,8 @@ Task<void> VolumeBackupsModule::begin_due_backup() {
 Task<Result<core::Index>> VolumeBackupsModule::begin(VolumeJob job, core::Index seen) {
   JobContext& jobs = context_.jobs;
   // No service is stopped or frozen for a job that cannot reach the repository.
-  const BackupCall check{.kind = BackupCall::Kind::check};
   const core::NodeId worker = member_named(*context_.view(), job.worker);
-  const auto checked = co_await context_.send(worker, check, kBackupCallTimeout);
+  const auto checked = co_await context_.send(worker, CheckRepository(), kBackupCallTimeout);
   if (!checked) co_return core::fail(Errc::conflict, checked.error().context);
   const auto storage = co_await check_job_storage(jobs, job, JobStage::planned);
   if (!storage) co_return core::fail(Errc::conflict, storage.error().context);
@@ -129,41 +129,46 @@ Task<void> VolumeBackupsModule::remove_leftover_snapshots() {
   }
 }
 
-Task<Result<std::string>> VolumeBackupsModule::serve(std::string message) {
-  CO_TRY(BackupCall call, core::decoded<BackupCall>(message));
-  const JobContext::Condition is_current = [applied = call.applied](const container::State& state) {
+Task<Result<void>> VolumeBackupsModule::await_view(core::Index applied) {
+  const auto is_current = [applied](const container::State& state) {
     return state.applied >= applied;
   };
-  // A thaw must not wait.
-  const bool may_serve = call.kind == BackupCall::Kind::thaw;
-  if (!may_serve) {
-    const bool has_view = co_await context_.jobs.until(is_current, kJobCallWait);
-    if (!has_view) co_return core::fail(Errc::unavailable, "its view of the cluster is outdated");
-  }
-  CO_TRY(const std::uint64_t number, co_await respond(std::move(call)));
-  co_return core::encoded(number);
+  const bool has_view = co_await context_.jobs.until(is_current, kJobCallWait);
+  if (has_view) co_return Result<void>();
+  co_return core::fail(Errc::unavailable, "its view of the cluster is outdated");
 }
 
-Task<Result<std::uint64_t>> VolumeBackupsModule::respond(BackupCall call) {
-  if (call.kind == BackupCall::Kind::check) {
-    CO_TRY(ports::RepositoryAccess access, context_.access());
-    CO_TRY_VOID(co_await context_.repository.open(std::move(access), false));
-  } else if (call.kind == BackupCall::Kind::flush) {
-    std::string activity = "flushing the volumes";
-    auto work = freezer_.flush(std::move(call));
-    CO_TRY_VOID(co_await context_.within(kEarlyFlushTimeout, std::move(activity), std::move(work)));
-  } else if (call.kind == BackupCall::Kind::freeze) {
-    CO_TRY_VOID(co_await freezer_.freeze(std::move(call)));
-  } else if (call.kind == BackupCall::Kind::thaw) {
-    CO_TRY_VOID(co_await freezer_.thaw(std::move(call)));
-  } else if (call.kind == BackupCall::Kind::quota) {
-    std::string activity = "accessing drive " + call.storage.drive;
-    auto work = context_.cephfs.apply_quota(call.storage, call.quota_bytes);
-    co_return co_await context_.within(kBackupCallTimeout, std::move(activity), std::move(work));
-  } else {
-    co_return core::fail(Errc::conflict, "the request needs a newer release");
-  }
-  co_return std::uint64_t{0};
+Task<Result<std::uint64_t>> VolumeBackupsModule::on_check(CheckRepository call) {
+  CO_TRY_VOID(co_await await_view(call.applied));
+  CO_TRY(ports::RepositoryAccess access, context_.access());
+  CO_TRY_VOID(co_await context_.repository.open(std::move(access), false));
+  co_return 0U;
+}
+
+Task<Result<std::uint64_t>> VolumeBackupsModule::on_flush(FlushWriters call) {
+  CO_TRY_VOID(co_await await_view(call.applied));
+  auto work = context_.within(kEarlyFlushTimeout, "flushing the volumes", freezer_.flush(call.job));
+  CO_TRY_VOID(co_await std::move(work));
+  co_return 0U;
+}
+
+Task<Result<std::uint64_t>> VolumeBackupsModule::on_freeze(FreezeWriters call) {
+  CO_TRY_VOID(co_await await_view(call.applied));
+  CO_TRY_VOID(co_await freezer_.freeze(std::move(call)));
+  co_return 0U;
+}
+
+/// A thaw must not wait for the view.
+Task<Result<std::uint64_t>> VolumeBackupsModule::on_thaw(ThawWriters call) {
+  CO_TRY_VOID(co_await freezer_.thaw(std::move(call)));
+  co_return 0U;
+}
+
+Task<Result<std::uint64_t>> VolumeBackupsModule::on_quota(ApplyQuota call) {
+  CO_TRY_VOID(co_await await_view(call.applied));
+  std::string activity = "accessing drive " + call.storage.drive;
+  auto work = context_.cephfs.apply_quota(call.storage, call.quota_bytes);
+  co_return co_await context_.within(kBackupCallTimeout, std::move(activity), std::move(work));
 }
 
 std::vector<Sample> VolumeBackupsModule::samples() const {

@@ -27,8 +27,12 @@ class VolumeBackupsModule final : public Module {
   ports::Task<core::Result<core::Index>> begin(container::VolumeJob job, core::Index seen);
 
  private:
-  ports::Task<core::Result<std::string>> serve(std::string message);
-  ports::Task<core::Result<std::uint64_t>> respond(BackupCall call);
+  ports::Task<core::Result<void>> await_view(core::Index applied);
+  ports::Task<core::Result<std::uint64_t>> on_check(CheckRepository call);
+  ports::Task<core::Result<std::uint64_t>> on_flush(FlushWriters call);
+  ports::Task<core::Result<std::uint64_t>> on_freeze(FreezeWriters call);
+  ports::Task<core::Result<std::uint64_t>> on_thaw(ThawWriters call);
+  ports::Task<core::Result<std::uint64_t>> on_quota(ApplyQuota call);
   ports::Task<void> keep_schedule();
   ports::Task<void> begin_due_backup();
   ports::Task<void> remove_leftover_snapshots();

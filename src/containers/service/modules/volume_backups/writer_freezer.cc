@@ -48,9 +48,9 @@ Task<Result<WriterFreezer::Starts>> WriterFreezer::running_starts(
   co_return starts;
 }
 
-Task<Result<void>> WriterFreezer::flush(BackupCall call) {
+Task<Result<void>> WriterFreezer::flush(core::Index id) {
   const container::StatePtr view = context_.view();
-  const container::VolumeJob* job = JobContext::running_job(*view, call.job);
+  const container::VolumeJob* job = JobContext::running_job(*view, id);
   if (job == nullptr) co_return core::fail(Errc::conflict, "the job has ended");
   for (const container::VolumeTransfer& one : job->transfers) {
     CO_TRY_VOID(co_await context_.cephfs.flush(one.to));
@@ -58,7 +58,7 @@ Task<Result<void>> WriterFreezer::flush(BackupCall call) {
   co_return Result<void>();
 }
 
-Task<Result<void>> WriterFreezer::freeze(BackupCall call) {
+Task<Result<void>> WriterFreezer::freeze(FreezeWriters call) {
   const container::StatePtr view = context_.view();
   const container::VolumeJob* job = JobContext::running_job(*view, call.job);
   const bool is_repeated = frozen_ && frozen_->job == call.job && frozen_->attempt == call.attempt;
@@ -74,7 +74,7 @@ Task<Result<void>> WriterFreezer::freeze(BackupCall call) {
   co_return co_await context_.within(timeout, std::move(activity), std::move(work));
 }
 
-Task<Result<void>> WriterFreezer::freeze_and_flush(BackupCall call,
+Task<Result<void>> WriterFreezer::freeze_and_flush(FreezeWriters call,
                                                    std::shared_ptr<Frozen> frozen) {
   CO_TRY(const Starts starts, co_await running_starts(call.runs));
   frozen->starts = starts;
@@ -82,19 +82,19 @@ Task<Result<void>> WriterFreezer::freeze_and_flush(BackupCall call,
     const core::Time recovery = health_recovery_time(*context_.view(), start);
     CO_TRY_VOID(co_await context_.guard->freeze(start, frozen->until, recovery));
   }
-  CO_TRY_VOID(co_await flush(std::move(call)));
+  CO_TRY_VOID(co_await flush(call.job));
   frozen->is_flushed = true;
   co_return Result<void>();
 }
 
-Task<Result<void>> WriterFreezer::check_still_frozen(BackupCall call, Starts starts) {
+Task<Result<void>> WriterFreezer::check_still_frozen(ThawWriters call, Starts starts) {
   CO_TRY_VOID(co_await context_.cephfs.observe_snapshot(call.snapshot));
   CO_TRY(const Starts now, co_await running_starts(call.runs));
   if (now == starts) co_return Result<void>();
   co_return core::fail(Errc::unavailable, "a writer started or stopped during the snapshot");
 }
 
-Task<Result<void>> WriterFreezer::thaw(BackupCall call) {
+Task<Result<void>> WriterFreezer::thaw(ThawWriters call) {
   const std::shared_ptr<Frozen> frozen = frozen_;
   if (!frozen || frozen->job != call.job || frozen->attempt != call.attempt) {
     co_return core::fail(Errc::unavailable, "the daemon was restarted during the snapshot");

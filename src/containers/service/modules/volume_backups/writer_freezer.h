@@ -14,10 +14,10 @@ class WriterFreezer {
  public:
   explicit WriterFreezer(const BackupContext& context) : context_(context) {}
 
-  // They serve the calls of the same names.
-  ports::Task<core::Result<void>> flush(BackupCall call);
-  ports::Task<core::Result<void>> freeze(BackupCall call);
-  ports::Task<core::Result<void>> thaw(BackupCall call);
+  // They serve FlushWriters, FreezeWriters and ThawWriters.
+  ports::Task<core::Result<void>> flush(core::Index id);
+  ports::Task<core::Result<void>> freeze(FreezeWriters call);
+  ports::Task<core::Result<void>> thaw(ThawWriters call);
 
  private:
   using Starts = std::set<std::string>;
@@ -31,8 +31,9 @@ class WriterFreezer {
   };
 
   ports::Task<core::Result<Starts>> running_starts(std::vector<container::Run> runs);
-  ports::Task<core::Result<void>> freeze_and_flush(BackupCall call, std::shared_ptr<Frozen> frozen);
-  ports::Task<core::Result<void>> check_still_frozen(BackupCall call, Starts starts);
+  ports::Task<core::Result<void>> freeze_and_flush(FreezeWriters call,
+                                                   std::shared_ptr<Frozen> frozen);
+  ports::Task<core::Result<void>> check_still_frozen(ThawWriters call, Starts starts);
 
   const BackupContext& context_;
   std::shared_ptr<Frozen> frozen_;  // The cluster runs one backup at a time.

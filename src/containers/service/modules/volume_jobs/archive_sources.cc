@@ -28,14 +28,20 @@ struct ArchiveSources::Session {
   ports::Signal changed;
 };
 
-Task<Result<JobReply>> ArchiveSources::serve(JobCall call) {
-  if (call.kind == JobCall::Kind::open) co_return co_await open(call.id);
-  const auto found = sessions_.find(call.id);
-  const std::shared_ptr<Session> session =
-      found == sessions_.end() ? nullptr : found->second.lock();
-  if (!session) co_return core::fail(Errc::not_found, "the archive is not open");
-  if (call.kind == JobCall::Kind::read) co_return co_await read(session, call.position);
+ArchiveSources::ArchiveSources(JobContext& context) : context_(context) {
+  context_.requests.handle(this, &ArchiveSources::open);
+  context_.requests.handle(this, &ArchiveSources::read);
+  context_.requests.handle(this, &ArchiveSources::digest);
+}
 
+Result<std::shared_ptr<ArchiveSources::Session>> ArchiveSources::find(TransferId id) const {
+  const auto found = sessions_.find(id);
+  if (found != sessions_.end() && !found->second.expired()) return found->second.lock();
+  return core::fail(Errc::not_found, "the archive is not open");
+}
+
+Task<Result<JobReply>> ArchiveSources::digest(DigestArchive request) {
+  CO_TRY(const std::shared_ptr<Session> session, find(request.id));
   session->chunks.clear();
   const auto has_ended = [session] { return session->digest || !session->error.empty(); };
   JobReply reply;
@@ -45,7 +51,8 @@ Task<Result<JobReply>> ArchiveSources::serve(JobCall call) {
   co_return reply;
 }
 
-Task<Result<JobReply>> ArchiveSources::open(TransferId id) {
+Task<Result<JobReply>> ArchiveSources::open(OpenArchive request) {
+  const TransferId id = request.id;
   const auto is_current = [id](const container::State& state) {
     const container::VolumeJob* job = JobContext::running_job(state, id.job);
     return job != nullptr && job->attempt == id.attempt && id.transfer < job->transfers.size();
@@ -71,8 +78,9 @@ Task<Result<JobReply>> ArchiveSources::open(TransferId id) {
   co_return reply;
 }
 
-Task<Result<JobReply>> ArchiveSources::read(std::shared_ptr<Session> session,
-                                            std::uint64_t number) {
+Task<Result<JobReply>> ArchiveSources::read(ReadArchiveChunk request) {
+  CO_TRY(const std::shared_ptr<Session> session, find(request.id));
+  const std::uint64_t number = request.chunk;
   const std::uint64_t distance =
       std::max(number, session->wanted) - std::min(number, session->wanted);
   if (distance > kArchiveWindow) {

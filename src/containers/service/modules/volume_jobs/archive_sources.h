@@ -14,11 +14,7 @@ inline constexpr std::uint64_t kArchiveWindow = 3;
 /// archive ends with its attempt. A request for one of the latest chunks may be repeated.
 class ArchiveSources {
  public:
-  explicit ArchiveSources(JobContext& context) : context_(context) {}
-
-  /// Serves `open`, `read` and `digest`. not_found: the archive is not open, for example because
-  /// this daemon has restarted.
-  ports::Task<core::Result<JobReply>> serve(JobCall call);
+  explicit ArchiveSources(JobContext& context);
 
   /// Waits until a client has read the whole archive, and counts its bytes in `progress`.
   ports::Task<core::Result<void>> await_delivery(TransferId id, JobProgress& progress);
@@ -26,8 +22,11 @@ class ArchiveSources {
  private:
   struct Session;
 
-  ports::Task<core::Result<JobReply>> open(TransferId id);
-  ports::Task<core::Result<JobReply>> read(std::shared_ptr<Session> session, std::uint64_t number);
+  /// not_found: the archive is not open, for example because this daemon has restarted.
+  core::Result<std::shared_ptr<Session>> find(TransferId id) const;
+  ports::Task<core::Result<JobReply>> open(OpenArchive request);
+  ports::Task<core::Result<JobReply>> read(ReadArchiveChunk request);
+  ports::Task<core::Result<JobReply>> digest(DigestArchive request);
   ports::Task<void> keep(std::shared_ptr<Session> session);
   ports::Task<core::Result<void>> produce(std::shared_ptr<Session> session);
 

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/core/encoding/duration.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -38,24 +37,22 @@ const container::VolumeJob* JobContext::running_job(const container::State& stat
   return job != state.volume_jobs.end() && job->second.is_running() ? &job->second : nullptr;
 }
 
-Task<Result<JobReply>> JobContext::send(std::string node, JobCall call) {
+Task<Result<JobReply>> JobContext::send_once(std::string node, NodeMessage request) {
   const core::NodeId id = member_named(*service.view(), node);
   if (id == core::NodeId{}) {
     co_return core::fail(Errc::conflict, fmt::format("node '{}' is not a member", node));
   }
-  const NodeRequest kind =
-      call.kind < JobCall::Kind::open ? NodeRequest::volume_jobs : NodeRequest::volume_archives;
-  std::string message = core::encoded(call);
-  const auto response = co_await requests.send(id, kind, std::move(message), kJobCallTimeout);
-  if (response) co_return core::decoded<JobReply>(*response);
+  const auto response = co_await requests.send(id, std::move(request), kJobCallTimeout);
+  if (response) co_return ports::decode_reply<JobReply>(response);
   co_return core::fail(response.error(),
                        fmt::format("node {}: {}", node, response.error().context));
 }
 
-Task<Result<JobReply>> JobContext::call(std::string node, JobCall call, core::Time timeout) {
+Task<Result<JobReply>> JobContext::repeat(std::string node, NodeMessage request,
+                                          core::Time timeout) {
   const core::Time began = timers.now();
   for (core::Time responded = began;;) {
-    auto reply = co_await send(node, call);
+    auto reply = co_await send_once(node, request);
     if (reply && reply->is_ready) co_return reply;
     if (reply) responded = timers.now();
     if (reply && responded - began > timeout) {

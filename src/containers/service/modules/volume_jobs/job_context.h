@@ -35,11 +35,17 @@ class JobContext : public ModuleContext {
   static const container::VolumeJob* running_job(const container::State& state, core::Index id);
 
   /// Sends one call. The error of an unresponsive node names the node.
-  ports::Task<core::Result<JobReply>> send(std::string node, JobCall call);
+  template <class Request>
+  ports::Task<core::Result<JobReply>> send(std::string node, Request request) {
+    return send_once(std::move(node), encode_request(std::move(request)));
+  }
 
   /// Repeats the call until its reply is ready, or for `timeout`. It is also repeated while the
   /// node does not respond, for at most kJobStallTimeout.
-  ports::Task<core::Result<JobReply>> call(std::string node, JobCall call, core::Time timeout);
+  template <class Request>
+  ports::Task<core::Result<JobReply>> call(std::string node, Request request, core::Time timeout) {
+    return repeat(std::move(node), encode_request(std::move(request)), timeout);
+  }
 
   /// Waits until the condition holds, which is checked after each notification. False: timeout.
   ports::Task<bool> wait(ports::Signal& signal, std::function<bool()> condition,
@@ -59,6 +65,9 @@ class JobContext : public ModuleContext {
   RepositoryWork* repository_work = nullptr;  // Null: backups and restores fail on this node.
 
  private:
+  ports::Task<core::Result<JobReply>> send_once(std::string node, NodeMessage request);
+  ports::Task<core::Result<JobReply>> repeat(std::string node, NodeMessage request,
+                                             core::Time timeout);
   ports::Task<void> run_task(std::string key, ports::Task<void> task, Condition is_obsolete);
 
   std::set<std::string> tasks_;

@@ -7,6 +7,7 @@
 #include "base/core/ids.h"
 #include "containers/model/volume_jobs/tree_digest.h"
 #include "containers/model/volumes/storage.h"
+#include "containers/service/node_call.h"
 
 namespace drivers {
 
@@ -20,17 +21,8 @@ struct TransferId {
   auto operator<=>(const TransferId&) const = default;
 };
 
-struct JobCall {
-  enum class Kind : std::uint8_t {
-    inspect,   // Returns the state of `storage`.
-    progress,  // Of the job, on this node.
-    write,     // Passes `bytes` at the offset `position` to an import. No bytes end the archive.
-    // The following go to the node that has the data, as NodeRequest::volume_archives.
-    open,    // Begins to archive the transfer's volume.
-    read,    // Returns the chunk with the number `position`, which is empty after the end.
-    digest,  // Returns the digest of the volume as it is after the last chunk.
-  };
-  Kind kind = Kind::inspect;
+struct JobCallLayout {
+  std::uint8_t number = 0;
   TransferId id = {};
   std::uint64_t position = 0;
   container::Storage storage = {};
@@ -50,6 +42,51 @@ struct JobReply {
   container::StorageState state = {};
   container::TreeDigest digest = {};
   JobProgress progress = {};
+};
+
+/// Returns `state`.
+struct InspectJobStorage {
+  container::Storage storage = {};
+  using Reply = JobReply;
+  static constexpr NodeCall<JobCallLayout> kCall{NodeRequest::volume_jobs, 0};
+};
+
+/// Returns the `progress` of the job on that node.
+struct ReadJobProgress {
+  TransferId id = {};
+  using Reply = JobReply;
+  static constexpr NodeCall<JobCallLayout> kCall{NodeRequest::volume_jobs, 1};
+};
+
+struct WriteImportChunk {
+  TransferId id = {};
+  std::uint64_t offset = 0;
+  std::string bytes = {};  // Empty: the archive has ended.
+  using Reply = JobReply;
+  static constexpr NodeCall<JobCallLayout> kCall{NodeRequest::volume_jobs, 2};
+};
+
+/// Makes the node that has the data begin to archive the transfer's volume.
+struct OpenArchive {
+  TransferId id = {};
+  using Reply = JobReply;
+  static constexpr NodeCall<JobCallLayout> kCall{NodeRequest::volume_archives, 3};
+};
+
+/// Returns `bytes`, which are empty after the end.
+struct ReadArchiveChunk {
+  TransferId id = {};
+  std::uint64_t chunk = 0;
+  using Reply = JobReply;
+  static constexpr NodeCall<JobCallLayout> kCall{NodeRequest::volume_archives, 4};
+};
+
+/// Returns the `digest` of the volume as it is after the last chunk.
+struct DigestArchive {
+  TransferId id = {};
+  std::uint64_t next_chunk = 0;  // The receiver ignores it.
+  using Reply = JobReply;
+  static constexpr NodeCall<JobCallLayout> kCall{NodeRequest::volume_archives, 5};
 };
 
 }  // namespace drivers

@@ -33,37 +33,21 @@ using ports::Task;
 constexpr int kMaxJobProposals = 3;  // A refusal updates the view, so the next plan is current.
 constexpr std::uint64_t kMaxArchivePosition = std::numeric_limits<std::int64_t>::max();
 
-struct JobOptions {
-  container::VolumeJobRequest request;
-  bool may_replace = false;
-  bool is_dry = false;
-};
-
-Result<JobOptions> parse_job_options(ApiCall& call) {
-  TRY(const bool is_dry, call.parse_change());
-  TRY(const auto kind, text_in(call.body, "kind"));
-  TRY(const auto volume, text_in(call.body, "volume"));
-  TRY(const auto node, text_in(call.body, "node"));
-  TRY(const auto to, text_in(call.body, "to"));
-  JobOptions options{
-      {.volume = volume.value_or(""), .node = node.value_or(""), .to = to.value_or("")}};
-  options.is_dry = is_dry;
-  TRY(options.request.is_live, flag_in(call.body, "live", false));
-  TRY(options.may_replace, flag_in(call.body, "replace", false));
-  if (kind == "move") {
-    TRY_VOID(check_names(call.body, {"kind", "volume", "node", "to"}));
-  } else if (kind == "import") {
-    options.request.kind = VolumeJob::Kind::import_archive;
-    TRY_VOID(check_names(call.body, {"kind", "volume", "node", "replace"}));
-  } else if (kind == "export") {
-    options.request.kind = VolumeJob::Kind::export_archive;
-    TRY_VOID(check_names(call.body, {"kind", "volume", "node", "live"}));
-  } else {
-    return core::fail(Errc::invalid, "'kind' must be move, import or export");
-  }
-  if (options.request.volume.empty()) return core::fail(Errc::invalid, "'volume' is required");
-  if (to == "") return core::fail(Errc::invalid, "'to' must be NODE or drive:DRIVE");
-  return options;
+Result<container::VolumeJobRequest> job_request_of(const api::NewVolumeJob& asked) {
+  const auto refuse = [](const char* problem) { return core::fail(Errc::invalid, problem); };
+  if (asked.to && asked.kind != "move") return refuse("'to' is only valid for a move");
+  if (asked.replace && asked.kind != "import")
+    return refuse("'replace' is only valid for an import");
+  if (asked.live && asked.kind != "export") return refuse("'live' is only valid for an export");
+  if (asked.volume.empty()) return refuse("'volume' is required");
+  if (asked.to == "") return refuse("'to' must be NODE or drive:DRIVE");
+  container::VolumeJobRequest request{.volume = asked.volume,
+                                      .node = asked.node.value_or(""),
+                                      .to = asked.to.value_or(""),
+                                      .is_live = asked.live};
+  if (asked.kind == "import") request.kind = VolumeJob::Kind::import_archive;
+  if (asked.kind == "export") request.kind = VolumeJob::Kind::export_archive;
+  return request;
 }
 
 const char* job_state_text(const State& state, const VolumeJob& job) {
@@ -72,57 +56,24 @@ const char* job_state_text(const State& state, const VolumeJob& job) {
   return unsettled_rows(state, job).empty() ? "done" : "switching";
 }
 
-/// A job that is only planned has the ID 0.
-ApiJson volume_job_json(const State& state, core::Index id, const VolumeJob& job) {
-  ApiJson volumes = ApiJson::array();
+api::VolumeJob listed_job(const State& state, core::Index id, const VolumeJob& job) {
+  std::vector<api::JobVolume> volumes;
   for (const container::VolumeTransfer& one : job.transfers) {
     const VolumeKey old = retired_key(one.volume, state.cluster.identity, job.ended);
     const bool has_old_copy = !job.is_running() && state.volumes.rows.contains(old);
-    volumes.push_back({{"name", one.volume.name},
-                       {"location", location_text(destination_of(one), one.to)},
-                       {"old_copy", text_or_null(has_old_copy ? old.name : "")}});
-    if (!one.snapshot.empty()) volumes.back()["snapshot"] = one.snapshot;
+    volumes.push_back({.name = one.volume.name,
+                       .location = location_text(destination_of(one), one.to),
+                       .old_copy = unless_empty(has_old_copy ? old.name : ""),
+                       .snapshot = one.snapshot});
   }
-  return {{"id", core::raw(id)},
-          {"kind", name_of(job.kind)},
-          {"state", job_state_text(state, job)},
-          {"worker", job.worker},
-          {"volumes", std::move(volumes)},
-          {"error", text_or_null(job.why)},
-          {"warnings", job.warnings},
-          {"changed_at", time_json(job.changed_ms)}};
-}
-
-ApiTask propose_volume_job(JobContext& context, JobOptions options) {
-  for (int proposals = 1;; ++proposals) {
-    container::StatePtr view = context.service.view();
-    if (const core::Index same = find_same_move(*view, options.request); same != core::Index{}) {
-      co_return with_job_instances(*view, same, view->volume_jobs.at(same));
-    }
-    CO_TRY(VolumeJob job, plan_volume_job(*view, options.request));
-    job.changed_ms = context.timers.wall_now();
-    if (job.transfers.empty()) {
-      job.phase = VolumeJob::Phase::done;
-      co_return with_job_instances(*view, core::Index{}, job);
-    }
-    CO_TRY(const auto found, co_await check_job_storage(context, job, JobStage::planned));
-    const std::string name = job.transfers[0].volume.name;
-    ApiJson json = with_job_instances(*view, core::Index{}, job);
-    json["replaces_data"] = job.fills() && replaces_volume_data(*view, job.transfers[0], found[0]);
-    if (options.is_dry) co_return json;
-    if (json["replaces_data"] == true && !options.may_replace) {
-      co_return core::fail(Errc::conflict, fmt::format("volume {} has data", name),
-                           "confirm its replacement with --yes");
-    }
-    job.token = fmt::format("{:016x}", context.random.next());
-    const container::Command begin = container::BeginVolumeJob{job, view->applied};
-    CO_TRY(const cmdlog::Outcome outcome, co_await context.service.propose(begin));
-    json["id"] = outcome.value;
-    if (outcome.holds()) co_return json;
-    if (proposals == kMaxJobProposals) {
-      co_return tl::unexpected(refusal(outcome.verdict, "volume " + name));
-    }
-  }
+  return {.id = core::raw(id),
+          .kind = name_of(job.kind),
+          .state = job_state_text(state, job),
+          .worker = job.worker,
+          .volumes = std::move(volumes),
+          .error = unless_empty(job.why),
+          .warnings = job.warnings,
+          .changed_at = time_text(job.changed_ms)};
 }
 
 /// Another node may have begun the job a moment ago.
@@ -140,10 +91,11 @@ Task<Result<std::pair<core::Index, VolumeJob>>> await_volume_job(JobContext& con
 }
 
 /// Passes a chunk's call to the job's worker. unavailable: the client repeats the request.
-Task<Result<JobReply>> relay_chunk(JobContext& context, std::string name, JobCall call) {
+template <class Request>
+Task<Result<JobReply>> relay_chunk(JobContext& context, std::string name, Request call) {
   CO_TRY(const auto found, co_await await_volume_job(context, name));
   const VolumeJob& job = found.second;
-  const bool is_read = call.kind == JobCall::Kind::read;
+  const bool is_read = std::is_same_v<Request, ReadArchiveChunk>;
   if (job.kind != (is_read ? VolumeJob::Kind::export_archive : VolumeJob::Kind::import_archive)) {
     co_return core::fail(Errc::invalid, fmt::format("volume job {} is not an {}", name,
                                                     is_read ? "export" : "import"));
@@ -158,11 +110,11 @@ Task<Result<JobReply>> relay_chunk(JobContext& context, std::string name, JobCal
   co_return core::fail(Errc::unavailable, "the job is not ready for the chunk", "retry");
 }
 
-ApiTask relay_import_chunk(JobContext& context, std::string name, JobCall call) {
-  ApiJson json = ApiJson::object();
-  json["received"] = call.position + call.bytes.size();
+Task<Result<api::ArchiveReceived>> relay_import_chunk(JobContext& context, std::string name,
+                                                      WriteImportChunk call) {
+  const api::ArchiveReceived response{.received = call.offset + call.bytes.size()};
   CO_TRY_VOID(co_await relay_chunk(context, std::move(name), std::move(call)));
-  co_return json;
+  co_return response;
 }
 
 Result<std::uint64_t> archive_position(const ApiCall& call, const char* name) {
@@ -177,7 +129,7 @@ JobContext& job_context_of(const ApiCall& call) {
 
 }  // namespace
 
-ApiJson with_job_instances(const State& state, core::Index id, const VolumeJob& job) {
+api::VolumeJob with_job_instances(const State& state, core::Index id, const VolumeJob& job) {
   std::set<std::string> names;
   for (const container::VolumeTransfer& one : job.transfers) {
     if (job.is_live && job.backup.method != container::BackupMethod::stop) break;
@@ -186,9 +138,9 @@ ApiJson with_job_instances(const State& state, core::Index id, const VolumeJob& 
       if (!is_stopped(state.stacks.at(user.stack), user.service)) names.insert(text_of(user));
     }
   }
-  ApiJson json = volume_job_json(state, id, job);
-  json["instances"] = names;
-  return json;
+  api::VolumeJob response = listed_job(state, id, job);
+  response.instances.emplace(names.begin(), names.end());
+  return response;
 }
 
 bool replaces_volume_data(const State& state, const container::VolumeTransfer& transfer,
@@ -200,26 +152,55 @@ bool replaces_volume_data(const State& state, const container::VolumeTransfer& t
   return is_present || (found.exists && !found.is_empty);
 }
 
-Result<ApiTask> begin_volume_job(ApiCall& call) {
-  TRY(JobOptions options, parse_job_options(call));
-  return propose_volume_job(job_context_of(call), std::move(options));
+VolumeJobTask begin_volume_job(ApiCall& call, api::NewVolumeJob asked) {
+  JobContext& context = job_context_of(call);
+  CO_TRY(const container::VolumeJobRequest request, job_request_of(asked));
+  for (int proposals = 1;; ++proposals) {
+    container::StatePtr view = context.service.view();
+    if (const core::Index same = find_same_move(*view, request); same != core::Index{}) {
+      co_return with_job_instances(*view, same, view->volume_jobs.at(same));
+    }
+    CO_TRY(VolumeJob job, plan_volume_job(*view, request));
+    job.changed_ms = context.timers.wall_now();
+    if (job.transfers.empty()) {
+      job.phase = VolumeJob::Phase::done;
+      co_return with_job_instances(*view, core::Index{}, job);
+    }
+    CO_TRY(const auto found, co_await check_job_storage(context, job, JobStage::planned));
+    const std::string name = job.transfers[0].volume.name;
+    api::VolumeJob response = with_job_instances(*view, core::Index{}, job);
+    response.replaces_data = job.fills() && replaces_volume_data(*view, job.transfers[0], found[0]);
+    if (asked.dry_run) co_return response;
+    if (response.replaces_data == true && !asked.replace) {
+      co_return core::fail(Errc::conflict, fmt::format("volume {} has data", name),
+                           "confirm its replacement with --yes");
+    }
+    job.token = fmt::format("{:016x}", context.random.next());
+    const container::Command begin = container::BeginVolumeJob{job, view->applied};
+    CO_TRY(const cmdlog::Outcome outcome, co_await context.service.propose(begin));
+    response.id = outcome.value;
+    if (outcome.holds()) co_return response;
+    if (proposals == kMaxJobProposals) {
+      co_return tl::unexpected(refusal(outcome.verdict, "volume " + name));
+    }
+  }
 }
 
-ApiJson volume_jobs_json(const State& state) {
-  ApiJson jobs = ApiJson::array();
-  for (const auto& [id, job] : state.volume_jobs) jobs.push_back(volume_job_json(state, id, job));
-  return {{"jobs", std::move(jobs)}};
+api::VolumeJobList list_volume_jobs(const State& state) {
+  api::VolumeJobList list;
+  for (const auto& [id, job] : state.volume_jobs) list.jobs.push_back(listed_job(state, id, job));
+  return list;
 }
 
-ApiTask show_volume_job(ApiCall& call) {
+VolumeJobTask show_volume_job(ApiCall& call) {
   static constexpr std::array kSteps{"waiting", "stopping", "copying", "verifying"};
   JobContext& context = job_context_of(call);
   CO_TRY(const auto found, co_await await_volume_job(context, call.name));
   const container::StatePtr view = context.service.view();
   const VolumeJob& job = found.second;
-  ApiJson json = with_job_instances(*view, found.first, job);
+  api::VolumeJob response = with_job_instances(*view, found.first, job);
   const std::vector<VolumeKey> unsettled = unsettled_rows(*view, job);
-  if (!job.is_running() && unsettled.empty()) co_return json;
+  if (!job.is_running() && unsettled.empty()) co_return response;
 
   std::string node = job.worker;
   JobProgress progress;
@@ -231,17 +212,18 @@ ApiTask show_volume_job(ApiCall& call) {
     progress.problem = find_access_problem(*view, node, storage);
   }
   if (progress.problem.empty()) {
-    const JobCall request{.kind = JobCall::Kind::progress, .id = {.job = found.first}};
+    const ReadJobProgress request{.id = {.job = found.first}};
     const auto reply = co_await context.send(node, request);
     progress = reply ? reply->progress : JobProgress{.problem = reply.error().context};
   }
-  json["step"] = kSteps[std::min(static_cast<std::size_t>(progress.step), kSteps.size() - 1)];
-  json["bytes"] = progress.bytes;
-  json["problem"] = text_or_null(progress.problem);
-  co_return json;
+  response.progress = api::VolumeJobProgress{
+      .step = kSteps[std::min(static_cast<std::size_t>(progress.step), kSteps.size() - 1)],
+      .bytes = progress.bytes,
+      .problem = unless_empty(progress.problem)};
+  co_return response;
 }
 
-ApiTask cancel_volume_job(ApiCall& call) {
+VolumeJobTask cancel_volume_job(ApiCall& call) {
   CO_TRY(const auto found, co_await await_volume_job(job_context_of(call), call.name));
   const container::Command end = container::EndVolumeJob{
       .job = found.first, .why = "an operator cancelled it", .at_ms = call.timers.wall_now()};
@@ -257,7 +239,7 @@ ApiTask cancel_volume_job(ApiCall& call) {
 Task<void> read_volume_archive(ApiCall& call) {
   const auto number = archive_position(call, "chunk");
   if (!number) co_return call.exchange.respond(error_answer(number.error()));
-  const JobCall request{.kind = JobCall::Kind::read, .position = *number};
+  const ReadArchiveChunk request{.chunk = *number};
   auto reply =
       co_await ports::run_on(call.logic, relay_chunk(job_context_of(call), call.name, request));
   call.exchange.respond(reply
@@ -265,21 +247,21 @@ Task<void> read_volume_archive(ApiCall& call) {
                             : error_answer(reply.error()));
 }
 
-Result<ApiTask> write_volume_archive(ApiCall& call) {
-  JobCall request{.kind = JobCall::Kind::write, .bytes = std::move(call.exchange.request().body)};
-  TRY(request.position, archive_position(call, "offset"));
+Result<Task<Result<api::ArchiveReceived>>> write_volume_archive(ApiCall& call) {
+  WriteImportChunk request{.bytes = std::move(call.exchange.request().body)};
+  TRY(request.offset, archive_position(call, "offset"));
   return relay_import_chunk(job_context_of(call), call.name, std::move(request));
 }
 
-Result<ApiJson> list_holding_volumes(const ApiMoment& now, const ApiCall& call) {
+Result<api::HoldingVolumeList> list_holding_volumes(const ApiMoment& now, const ApiCall& call) {
   TRY(const core::NodeId node, existing_node(*now.view, call.name));
-  ApiJson volumes = ApiJson::array();
+  api::HoldingVolumeList list;
   for (const auto& [key, instances] : volumes_holding(*now.view, node)) {
     container::Words names;
     for (const container::InstanceKey& instance : instances) names.push_back(text_of(instance));
-    volumes.push_back({{"name", key.name}, {"instances", names}});
+    list.volumes.push_back({.name = key.name, .instances = names});
   }
-  return ApiJson{{"volumes", std::move(volumes)}};
+  return list;
 }
 
 std::vector<std::string> drain_volume_warnings(const State& state, core::NodeId node) {

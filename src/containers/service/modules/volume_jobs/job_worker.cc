@@ -197,18 +197,18 @@ Task<Result<void>> JobWorker::copy(WorkPtr work, std::uint32_t transfer, ports::
   }
   const std::string source =
       choose_node(*view, one.volume, view->volumes.rows.at(one.volume).storage, work->job.worker);
-  JobCall call{.kind = JobCall::Kind::open, .id = {work->id, work->job.attempt, transfer}};
+  const OpenArchive open{{work->id, work->job.attempt, transfer}};
   work->progress.step = JobProgress::Step::copying;
-  CO_TRY_VOID(co_await context_.call(source, call, kJobStallTimeout));
+  CO_TRY_VOID(co_await context_.call(source, open, kJobStallTimeout));
   CO_TRY(const auto writer,
          co_await context_.copies.stage(one.to, staging, ports::ArchiveUse::move, shape));
 
-  call.kind = JobCall::Kind::read;
+  ReadArchiveChunk call{open.id};
   std::deque<TaskGroup<std::uint64_t, Result<JobReply>>> reads;
   for (;; reads.pop_front()) {
-    for (; reads.size() < kArchiveWindow; ++call.position) {
+    for (; reads.size() < kArchiveWindow; ++call.chunk) {
       reads.emplace_back(context_.logic)
-          .start(call.position, context_.call(source, call, kChunkTimeout));
+          .start(call.chunk, context_.call(source, call, kChunkTimeout));
     }
     auto results = co_await reads.front().results();
     CO_TRY(JobReply reply, std::move(results.front().second));
@@ -220,8 +220,8 @@ Task<Result<void>> JobWorker::copy(WorkPtr work, std::uint32_t transfer, ports::
   work->progress.step = JobProgress::Step::verifying;
   CO_TRY_VOID(co_await writer->finish());
   CO_TRY(const container::TreeDigest copied, co_await context_.copies.digest(one.to, staging));
-  call.kind = JobCall::Kind::digest;
-  CO_TRY(const JobReply original, co_await context_.call(source, call, kDigestTimeout));
+  const DigestArchive digest{open.id, call.chunk};
+  CO_TRY(const JobReply original, co_await context_.call(source, digest, kDigestTimeout));
   if (copied == original.digest) co_return Result<void>();
   co_return core::fail(
       Errc::corrupt,
@@ -253,7 +253,7 @@ Task<Result<void>> JobWorker::receive(WorkPtr work, ports::StagedShape shape) {
   co_return Result<void>();
 }
 
-Task<Result<JobReply>> JobWorker::write(JobCall call) {
+Task<Result<JobReply>> JobWorker::write(WriteImportChunk call) {
   const WorkPtr work = find(call.id.job);
   if (!work) co_return core::fail(Errc::not_found, "the import is not open");
   const auto has_room = [work] {
@@ -262,14 +262,13 @@ Task<Result<JobReply>> JobWorker::write(JobCall call) {
   JobReply reply;
   reply.is_ready = co_await context_.wait(work->changed, has_room, kJobCallWait);
   const std::uint64_t received = work->progress.bytes;
-  const bool is_repeated =
-      call.position < received && received - call.position == call.bytes.size();
+  const bool is_repeated = call.offset < received && received - call.offset == call.bytes.size();
   if (!reply.is_ready || is_repeated) co_return reply;
-  if (call.position != received || (work->has_all_input && !call.bytes.empty())) {
+  if (call.offset != received || (work->has_all_input && !call.bytes.empty())) {
     co_return core::fail(Errc::invalid,
                          fmt::format("the chunk at offset {} is out of order: the import has "
                                      "received {} bytes",
-                                     call.position, received));
+                                     call.offset, received));
   }
   work->progress.bytes += call.bytes.size();
   work->has_all_input = call.bytes.empty();
@@ -298,7 +297,7 @@ Task<Result<void>> JobWorker::restore(WorkPtr work, std::vector<container::Stora
 }
 
 Task<Result<void>> JobWorker::deliver(WorkPtr work) {
-  const JobCall open{.kind = JobCall::Kind::open, .id = {work->id, work->job.attempt, 0}};
+  const OpenArchive open{{work->id, work->job.attempt, 0}};
   CO_TRY_VOID(co_await context_.call(work->job.worker, open, kJobStallTimeout));
   work->progress.step = JobProgress::Step::copying;
   CO_TRY_VOID(co_await sources_.await_delivery(open.id, work->progress));

@@ -21,8 +21,8 @@ class JobWorker {
 
   JobProgress progress(core::Index id) const;
 
-  /// Serves JobCall::Kind::write. The latest chunk may be repeated.
-  ports::Task<core::Result<JobReply>> write(JobCall call);
+  /// The latest chunk may be repeated.
+  ports::Task<core::Result<JobReply>> write(WriteImportChunk call);
 
  private:
   struct Work;

@@ -20,7 +20,7 @@ using ports::Task;
 
 Task<Result<StorageState>> inspect_for_job(JobContext& context, std::string node,
                                            container::Storage storage, JobStage stage) {
-  const JobCall call{.kind = JobCall::Kind::inspect, .storage = std::move(storage)};
+  const InspectJobStorage call{std::move(storage)};
   auto asking = stage == JobStage::planned ? context.send(node, call)
                                            : context.call(node, call, kJobStallTimeout);
   CO_TRY(JobReply reply, co_await std::move(asking));

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/ports/concurrency.h"
 #include "containers/model/volume_jobs/job_status.h"
 
@@ -22,10 +21,9 @@ constexpr core::Time kJobTaskPoll = std::chrono::milliseconds(200);
 VolumeJobsModule::VolumeJobsModule(ModuleContext context, ports::VolumeData& data,
                                    ports::VolumeCopies& copies)
     : context_(std::move(context), copies), data_(data) {
-  for (const NodeRequest kind : {NodeRequest::volume_jobs, NodeRequest::volume_archives}) {
-    context_.requests.handle(
-        kind, [this](core::NodeId, std::string message) { return serve(std::move(message)); });
-  }
+  context_.requests.handle(this, &VolumeJobsModule::inspect);
+  context_.requests.handle(this, &VolumeJobsModule::progress);
+  context_.requests.handle(&worker_, &JobWorker::write);
 }
 
 Task<void> VolumeJobsModule::run() {
@@ -80,30 +78,23 @@ Task<void> VolumeJobsModule::fail_when_stalled(core::Index id) {
   }
 }
 
-Task<Result<std::string>> VolumeJobsModule::serve(std::string message) {
-  CO_TRY(JobCall call, core::decoded<JobCall>(message));
-  CO_TRY(const JobReply reply, co_await respond(std::move(call)));
-  co_return core::encoded(reply);
+Task<Result<JobReply>> VolumeJobsModule::inspect(InspectJobStorage request) {
+  const std::vector<container::Storage> storages(1, request.storage);
+  CO_TRY(auto states, co_await data_.inspect(storages));
+  JobReply reply;
+  reply.state = std::move(states.at(0));
+  co_return reply;
 }
 
-Task<Result<JobReply>> VolumeJobsModule::respond(JobCall call) {
-  if (call.kind >= JobCall::Kind::open) co_return co_await sources_.serve(std::move(call));
-  if (call.kind == JobCall::Kind::write) co_return co_await worker_.write(std::move(call));
-  JobReply reply;
-  if (call.kind == JobCall::Kind::inspect) {
-    const std::vector<container::Storage> storages(1, call.storage);
-    CO_TRY(auto states, co_await data_.inspect(storages));
-    reply.state = std::move(states.at(0));
-    co_return reply;
-  }
-  reply.progress = worker_.progress(call.id.job);
+JobReply VolumeJobsModule::progress(ReadJobProgress request) {
+  JobReply reply{.progress = worker_.progress(request.id.job)};
   const container::StatePtr view = context_.service.view();
-  const auto job = view->volume_jobs.find(call.id.job);
-  if (job == view->volume_jobs.end()) co_return reply;
+  const auto job = view->volume_jobs.find(request.id.job);
+  if (job == view->volume_jobs.end()) return reply;
   for (const container::VolumeKey& key : unsettled_rows(*view, job->second)) {
     if (reply.progress.problem.empty()) reply.progress.problem = settler_.problem(key);
   }
-  co_return reply;
+  return reply;
 }
 
 }  // namespace drivers

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <string>
-
 #include "containers/service/modules/volume_jobs/job_worker.h"
 #include "containers/service/modules/volume_jobs/volume_settler.h"
 
@@ -17,8 +15,8 @@ class VolumeJobsModule final : public Module {
   JobContext& context() { return context_; }
 
  private:
-  ports::Task<core::Result<std::string>> serve(std::string message);
-  ports::Task<core::Result<JobReply>> respond(JobCall call);
+  ports::Task<core::Result<JobReply>> inspect(InspectJobStorage request);
+  JobReply progress(ReadJobProgress request);
   void start_tasks(const container::State& view);
   ports::Task<void> fail_when_stalled(core::Index id);
 

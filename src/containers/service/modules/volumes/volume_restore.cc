@@ -13,26 +13,24 @@ namespace {
 
 constexpr int kMaxRestoreAttempts = 5;  // A node that reports one of the volumes makes one fail.
 
-ApiJson restore_plan_json(const container::State& state, const container::VolumeTable& saved,
-                          const container::VolumeChanges& changes) {
-  ApiJson added = ApiJson::array();
-  ApiJson warnings = ApiJson::array();
+api::VolumeRecordsRestored restored_records(const container::State& state,
+                                            const container::VolumeTable& saved,
+                                            const container::VolumeChanges& changes) {
+  api::VolumeRecordsRestored response{.change = changes.empty() ? "none" : "new"};
   for (const auto& [key, row] : saved.rows) {
     const std::string location = location_text(key, row.storage);
     if (changes.put.contains(key)) {
-      added.push_back(ApiJson{{"name", key.name}, {"location", location}});
+      response.added.push_back({.name = key.name, .location = location});
     }
     const auto copies = copies_of(state.volumes, key.name);
     if (copies.empty()) continue;
     const auto same = state.volumes.rows.find(key);
     if (same != state.volumes.rows.end() && same->second.storage == row.storage) continue;
-    warnings.push_back(fmt::format(
+    response.warnings.push_back(fmt::format(
         "volume {} keeps its current location, {}, instead of the backup's, {}", key.name,
         location_text(copies.front().first, copies.front().second.storage), location));
   }
-  return {{"change", changes.empty() ? "none" : "new"},
-          {"added", std::move(added)},
-          {"warnings", std::move(warnings)}};
+  return response;
 }
 
 ports::Task<core::Result<void>> propose_saved_policies(
@@ -45,18 +43,19 @@ ports::Task<core::Result<void>> propose_saved_policies(
   co_return core::Result<void>();
 }
 
-ApiTask propose_saved_rows(const ApiCall& call, container::VolumeTable saved, bool is_dry) {
+ports::Task<core::Result<api::VolumeRecordsRestored>> propose_saved_rows(
+    const ApiCall& call, container::VolumeTable saved, bool is_dry) {
   for (int attempt = 1;; ++attempt) {
     const container::StatePtr view = call.service.view();
     CO_TRY_VOID(
         view->cluster.require(container::feature::kVolumeRows.named("restoring volume records")));
     const container::ChangeVolumes command{plan_volume_restore(*view, saved),
                                            call.timers.wall_now()};
-    ApiJson response = restore_plan_json(*view, saved, command.changes);
+    auto response = restored_records(*view, saved, command.changes);
     const auto policies = plan_policy_restore(*view, saved);
     if (!policies.empty()) {
       CO_TRY_VOID(view->cluster.require(container::feature::kVolumeBackups));
-      response["change"] = "new";
+      response.change = "new";
     }
     if (is_dry) co_return response;
     cmdlog::Outcome outcome;
@@ -75,10 +74,9 @@ ApiTask propose_saved_rows(const ApiCall& call, container::VolumeTable saved, bo
 
 }  // namespace
 
-core::Result<ApiTask> restore_volume_rows(ApiCall& call) {
-  TRY(const bool is_dry, call.parse_change());
-  TRY_VOID(check_names(call.body, {"volumes", "aliases", "policies"}));
-  auto saved = container::read_volumes_object(call.body, "the request");
+core::Result<ports::Task<core::Result<api::VolumeRecordsRestored>>> restore_volume_rows(
+    ApiCall& call, api::VolumeRecordRestore request) {
+  auto saved = container::read_saved_volumes(request.saved, "the request");
   if (!saved) return core::fail(core::Errc::invalid, saved.error().context);
   if (saved->rows.size() > container::kMaxRestoredVolumes) {
     return core::fail(core::Errc::invalid,
@@ -86,7 +84,7 @@ core::Result<ApiTask> restore_volume_rows(ApiCall& call) {
                                   "stacks in parts with --stack",
                                   saved->rows.size(), container::kMaxRestoredVolumes));
   }
-  return propose_saved_rows(call, std::move(*saved), is_dry);
+  return propose_saved_rows(call, std::move(*saved), request.dry_run);
 }
 
 }  // namespace drivers

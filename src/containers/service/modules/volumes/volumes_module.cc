@@ -6,7 +6,6 @@
 #include <chrono>
 #include <utility>
 
-#include "base/core/encoding/codec.h"
 #include "base/http/target.h"
 #include "containers/model/volumes/volume_table.h"
 #include "containers/service/api/asked.h"
@@ -30,16 +29,6 @@ constexpr core::Time kVolumeRemoveTimeout = std::chrono::seconds(45);
 constexpr core::Time kViewWait = std::chrono::seconds(2);
 constexpr core::Time kViewPause = std::chrono::milliseconds(20);
 constexpr std::size_t kMaxListedVolumes = 5000;  // Keeps a node's response below about a MiB.
-
-/// Sent between nodes: fields are only ever appended. The response is a list of VolumeEntry.
-struct VolumesRequest {
-  core::Index applied{};  // The sender's view. The node's own must be at least as new.
-  std::string name;       // Of a Docker volume. Empty: all volumes.
-  bool removes = false;
-  /// In place of `name`. Without `removes`, the node only checks that no container mounts it.
-  VolumeKey row = {};
-  static constexpr std::size_t kFieldsAtFirst = 3;
-};
 
 /// Rejects other parameters, because a mistyped `node` would select another node's volume.
 Result<http::Query> volume_query(const ApiCall& call, const container::Words& names) {
@@ -98,17 +87,15 @@ class RemovalUnderWay {
 VolumesModule::VolumesModule(ModuleContext context, VolumePorts ports,
                              std::function<void()> on_removed)
     : context_(std::move(context)), ports_(ports), on_removed_(std::move(on_removed)) {
-  context_.requests.handle(NodeRequest::volumes, [this](core::NodeId, std::string message) {
-    return serve(std::move(message));
-  });
+  context_.requests.handle(this, &VolumesModule::serve);
 }
 
-Result<ApiTask> list_volumes(ApiCall& call) {
+Result<Task<Result<api::VolumeList>>> list_volumes(ApiCall& call) {
   TRY(const http::Query query, volume_query(call, {"node"}));
   return call.options.modules.volumes->list(query.first("node"));
 }
 
-Result<ApiTask> remove_volume(ApiCall& call) {
+Result<VolumeRemovalTask> remove_volume(ApiCall& call) {
   TRY(const http::Query query, volume_query(call, {"node", "confirm", "forget"}));
   const std::string forget = query.first("forget");
   if (forget != "true" && forget != "false" && call.query.find("forget=") != std::string::npos) {
@@ -130,14 +117,12 @@ Task<Result<VolumesModule::Survey>> VolumesModule::survey(std::string node, std:
   if (nodes.empty() && std::ranges::none_of(view->volumes.rows, is_there)) {
     co_return no_such("node", node);
   }
-  std::string message = core::encoded(VolumesRequest{view->applied, std::move(name)});
-  const NodeResponses responses = co_await poll_nodes(
-      context_, std::move(nodes), NodeRequest::volumes, std::move(message), kVolumeListTimeout);
+  const VolumesRequest message{view->applied, std::move(name)};
+  auto responses = co_await poll_nodes(context_, std::move(nodes), message, kVolumeListTimeout);
   const char* what = view->cluster.supports(container::feature::kVolumeRows) ? "check" : "list";
   Survey found;
-  for (const auto& [id, response] : responses) {
+  for (auto& [id, volumes] : responses) {
     const std::string& holder = view->nodes.at(id).name;
-    auto volumes = response ? core::decoded<Entries>(*response) : tl::unexpected(response.error());
     if (volumes) {
       found.volumes[holder] = std::move(*volumes);
     } else {
@@ -148,11 +133,11 @@ Task<Result<VolumesModule::Survey>> VolumesModule::survey(std::string node, std:
   co_return found;
 }
 
-Task<Result<ApiJson>> VolumesModule::list(std::string node) {
+Task<Result<api::VolumeList>> VolumesModule::list(std::string node) {
   // Every row of this view is older than the nodes' lists, so a new volume does not count as lost.
   const container::StatePtr view = context_.service.view();
   CO_TRY(Survey found, co_await survey(node, std::string()));
-  ApiJson volumes = volume_list_json(*view, node, found.volumes);
+  std::vector<api::Volume> volumes = listed_volumes(*view, node, found.volumes);
   std::erase_if(found.volumes, [&found](const auto& listed) {
     if (listed.second.size() < kMaxListedVolumes) return false;
     found.errors.push_back(fmt::format("only the first {} volumes of node {} are listed",
@@ -162,10 +147,10 @@ Task<Result<ApiJson>> VolumesModule::list(std::string node) {
   for (std::string& lost : lost_volume_warnings(*view, found.volumes)) {
     found.errors.push_back(std::move(lost));
   }
-  co_return ApiJson{{"volumes", std::move(volumes)}, {"warnings", std::move(found.errors)}};
+  co_return api::VolumeList{.volumes = std::move(volumes), .warnings = std::move(found.errors)};
 }
 
-Task<Result<ApiJson>> VolumesModule::remove(VolumeRemovalRequest request) {
+VolumeRemovalTask VolumesModule::remove(VolumeRemovalRequest request) {
   CO_TRY(Survey found, co_await survey(request.node, request.name));
   const container::StatePtr view = context_.service.view();
   const auto key = select_volume(*view, request.name, request.node);
@@ -195,7 +180,7 @@ Task<Result<ApiJson>> VolumesModule::remove(VolumeRemovalRequest request) {
   co_return core::fail(Errc::conflict, std::move(text));
 }
 
-Task<Result<ApiJson>> VolumesModule::remove_unrecorded(VolumeRemovalRequest request, Survey found) {
+VolumeRemovalTask VolumesModule::remove_unrecorded(VolumeRemovalRequest request, Survey found) {
   if (!found.errors.empty()) {
     co_return core::fail(
         Errc::unavailable,
@@ -210,21 +195,18 @@ Task<Result<ApiJson>> VolumesModule::remove_unrecorded(VolumeRemovalRequest requ
         fmt::format("volume '{}' does not exist{}; see `clouduler volume ls`", request.name,
                     request.node.empty() ? "" : " on node " + request.node));
   }
-  std::string message = core::encoded(VolumesRequest{view->applied, request.name, true});
-  CO_TRY_VOID(co_await context_.requests.send(*id, NodeRequest::volumes, std::move(message),
-                                              kVolumeRemoveTimeout));
-  co_return ApiJson{{"removed", request.name}, {"node", holders.front()}};
+  const VolumesRequest message{view->applied, request.name, true};
+  CO_TRY_VOID(co_await context_.requests.call(*id, message, kVolumeRemoveTimeout));
+  co_return api::VolumeRemoved{.removed = request.name, .node = holders.front()};
 }
 
-Task<Result<ApiJson>> VolumesModule::remove_recorded(VolumeRemovalRequest request, VolumeKey key) {
+VolumeRemovalTask VolumesModule::remove_recorded(VolumeRemovalRequest request, VolumeKey key) {
   const container::StatePtr view = context_.service.view();
   CO_TRY_VOID(check_removal(*view, key, request.removal));
   const container::Storage& storage = view->volumes.rows.at(key).storage;
-  ApiJson response{{"removed", key.name},
-                   {"node", key.node},
-                   {"location", location_text(key, storage)},
-                   {"forgotten", request.removal == Removal::forget},
-                   {"warnings", ApiJson::array()}};
+  api::VolumeRemoved response{.removed = key.name, .node = key.node};
+  response.record = api::RemovedVolumeRecord{.location = location_text(key, storage),
+                                             .forgotten = request.removal == Removal::forget};
   if (request.removal == Removal::forget) {
     container::VolumeChanges changes{.seen = view->applied, .dropped = {key}};
     CO_TRY_VOID(co_await change_rows(std::move(changes), key.name));
@@ -238,11 +220,10 @@ Task<Result<ApiJson>> VolumesModule::remove_recorded(VolumeRemovalRequest reques
   }
   CO_TRY(const core::NodeId node, deleting_node(*view, key));
   if (key.node.empty()) {
-    CO_TRY(response["warnings"], co_await check_other_nodes(key));
+    CO_TRY(response.record->warnings, co_await check_other_nodes(key));
   }
-  std::string message = core::encoded(VolumesRequest{view->applied, "", true, key});
-  const auto done = co_await context_.requests.send(node, NodeRequest::volumes, std::move(message),
-                                                    kVolumeRemoveTimeout);
+  const VolumesRequest message{view->applied, "", true, key};
+  const auto done = co_await context_.requests.call(node, message, kVolumeRemoveTimeout);
   if (done) co_return response;
   const container::StatePtr after = context_.service.view();
   const auto row = after->volumes.rows.find(key);
@@ -261,9 +242,9 @@ Task<Result<container::Words>> VolumesModule::check_other_nodes(VolumeKey key) {
   std::set<core::NodeId> nodes = member_ids(*view);
   std::erase_if(nodes,
                 [&](core::NodeId id) { return !view->nodes.at(id).facts.drives.contains(drive); });
-  std::string message = core::encoded(VolumesRequest{view->applied, "", false, key});
-  const NodeResponses responses = co_await poll_nodes(
-      context_, std::move(nodes), NodeRequest::volumes, std::move(message), kVolumeListTimeout);
+  const VolumesRequest message{view->applied, "", false, key};
+  const auto responses =
+      co_await poll_nodes(context_, std::move(nodes), message, kVolumeListTimeout);
   container::Words warnings;
   for (const auto& [id, response] : responses) {
     if (response) continue;
@@ -274,8 +255,7 @@ Task<Result<container::Words>> VolumesModule::check_other_nodes(VolumeKey key) {
   co_return warnings;
 }
 
-Task<Result<std::string>> VolumesModule::serve(std::string message) {
-  CO_TRY(const VolumesRequest request, core::decoded<VolumesRequest>(message));
+Task<Result<VolumesModule::Entries>> VolumesModule::serve(VolumesRequest request) {
   const core::Time deadline = context_.timers.now() + kViewWait;
   while (context_.service.view()->applied < request.applied && context_.timers.now() < deadline) {
     co_await context_.timers.sleep_until(context_.timers.now() + kViewPause);
@@ -283,7 +263,7 @@ Task<Result<std::string>> VolumesModule::serve(std::string message) {
   Entries entries;
   if (request.row.name.empty()) {
     CO_TRY(entries, co_await list_here(request.name));
-    if (!request.removes) co_return core::encoded(entries);
+    if (!request.removes) co_return entries;
   }
   const container::StatePtr view = context_.service.view();
   const ContainerStatus status = context_.service.status();
@@ -295,14 +275,14 @@ Task<Result<std::string>> VolumesModule::serve(std::string message) {
   if (!request.row.name.empty()) {
     CO_TRY_VOID(co_await check_unmounted(request.row));
     if (request.removes) CO_TRY_VOID(co_await delete_row(request.row));
-    co_return core::encoded(entries);
+    co_return entries;
   }
   if (request.name.empty() || entries.empty()) co_return no_such("volume", request.name);
   if (!recorded_name(*view, node_name(*view, status.self), request.name).empty()) {
     co_return tl::unexpected(refusal(cmdlog::Verdict::changed_since, "volume " + request.name));
   }
   CO_TRY_VOID(co_await remove_here(entries.front()));
-  co_return core::encoded(entries);
+  co_return entries;
 }
 
 Task<Result<VolumesModule::Entries>> VolumesModule::list_here(std::string name) {

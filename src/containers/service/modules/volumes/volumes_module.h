@@ -16,6 +16,17 @@
 
 namespace drivers {
 
+struct VolumesRequest {
+  core::Index applied{};  // The sender's view. The node's own must be at least as new.
+  std::string name;       // Of a Docker volume. Empty: all volumes.
+  bool removes = false;
+  /// In place of `name`. Without `removes`, the node only checks that no container mounts it.
+  container::VolumeKey row = {};
+  static constexpr std::size_t kFieldsAtFirst = 3;
+  using Reply = std::vector<container::VolumeEntry>;
+  static constexpr NodeCall<> kCall{NodeRequest::volumes};
+};
+
 /// They outlive the module.
 struct VolumePorts {
   ports::VolumeStore* store;
@@ -30,6 +41,8 @@ struct VolumeRemovalRequest {
   container::Removal removal = container::Removal::with_data;
 };
 
+using VolumeRemovalTask = ports::Task<core::Result<api::VolumeRemoved>>;
+
 /// `GET /v1/volumes` and `DELETE /v1/volumes/NAME`. The volume rows are the list, and each node
 /// adds its Docker volumes that have no row. A node that can access the data carries out a removal;
 /// see model/volumes/volume_removal.h.
@@ -39,8 +52,8 @@ class VolumesModule final : public Module {
   VolumesModule(ModuleContext context, VolumePorts ports, std::function<void()> on_removed);
 
   // On the node that received the API request. An empty `node` selects all nodes.
-  ports::Task<core::Result<ApiJson>> list(std::string node);
-  ports::Task<core::Result<ApiJson>> remove(VolumeRemovalRequest request);
+  ports::Task<core::Result<api::VolumeList>> list(std::string node);
+  VolumeRemovalTask remove(VolumeRemovalRequest request);
 
  private:
   using Entries = std::vector<container::VolumeEntry>;
@@ -52,15 +65,14 @@ class VolumesModule final : public Module {
   };
 
   ports::Task<core::Result<Survey>> survey(std::string node, std::string name);
-  ports::Task<core::Result<ApiJson>> remove_unrecorded(VolumeRemovalRequest request, Survey found);
-  ports::Task<core::Result<ApiJson>> remove_recorded(VolumeRemovalRequest request,
-                                                     container::VolumeKey key);
+  VolumeRemovalTask remove_unrecorded(VolumeRemovalRequest request, Survey found);
+  VolumeRemovalTask remove_recorded(VolumeRemovalRequest request, container::VolumeKey key);
   /// Asks every node with a replicated drive whether a container mounts the copy. Returns a warning
   /// for each node that did not respond.
   ports::Task<core::Result<container::Words>> check_other_nodes(container::VolumeKey key);
 
   // On the node that has the volumes.
-  ports::Task<core::Result<std::string>> serve(std::string message);
+  ports::Task<core::Result<Entries>> serve(VolumesRequest request);
   ports::Task<core::Result<Entries>> list_here(std::string name);
   ports::Task<core::Result<void>> remove_here(container::VolumeEntry volume);
   ports::Task<core::Result<void>> check_unmounted(container::VolumeKey key);
@@ -74,7 +86,7 @@ class VolumesModule final : public Module {
   std::set<container::VolumeKey> deleting_;  // The removals that this node is carrying out.
 };
 
-core::Result<ApiTask> list_volumes(ApiCall& call);
-core::Result<ApiTask> remove_volume(ApiCall& call);
+core::Result<ports::Task<core::Result<api::VolumeList>>> list_volumes(ApiCall& call);
+core::Result<VolumeRemovalTask> remove_volume(ApiCall& call);
 
 }  // namespace drivers

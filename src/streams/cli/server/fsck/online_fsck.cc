@@ -57,7 +57,7 @@ class LogOfLogicThread final : public ports::CommandLog {
 
 /// What one walk over everything found.
 struct OnlineFsck::Look {
-  drivers::FsckCounts counts;
+  admin::FsckCounts counts;
   drivers::SeenDamage damage;
   std::vector<std::string> lines;
   core::Result<void> done;
@@ -66,7 +66,7 @@ struct OnlineFsck::Look {
 OnlineFsck::OnlineFsck(asio::any_io_executor logic, ports::CommandLog& log,
                        const ServeOptions& options)
     : logic_(std::move(logic)), log_(log), options_(options) {
-  facts_.is_running = true;
+  facts_.running = true;
   thread_ = std::thread([this] { run(); });
 }
 
@@ -75,7 +75,7 @@ OnlineFsck::~OnlineFsck() {
   thread_.join();
 }
 
-drivers::FsckFacts OnlineFsck::facts() const {
+admin::StorageCheck OnlineFsck::facts() const {
   const std::lock_guard lock(mutex_);
   return facts_;
 }
@@ -85,7 +85,7 @@ void OnlineFsck::run() {
   if (found.done && found.counts.damaged > 0 && !is_given_up_) found = look(&found.damage);
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const std::lock_guard lock(mutex_);
-  facts_.is_running = false;
+  facts_.running = false;
   facts_.ended_at_ms = std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
   facts_.counts = found.counts;
   facts_.findings = std::move(found.lines);

@@ -9,7 +9,7 @@
 
 #include "base/ports/command_log.h"
 #include "streams/cli/server/serve_options.h"
-#include "streams/http/admin_service.h"
+#include "streams/node/fsck/findings.h"
 
 namespace app {
 
@@ -26,7 +26,7 @@ class OnlineFsck {
   OnlineFsck& operator=(const OnlineFsck&) = delete;
   ~OnlineFsck();
 
-  drivers::FsckFacts facts() const;
+  admin::StorageCheck facts() const;
 
   /// Ends soon, whatever is left to be looked at. The logic thread must run until it has.
   void give_up() { is_given_up_ = true; }
@@ -42,7 +42,7 @@ class OnlineFsck {
   const ServeOptions options_;
   std::atomic<bool> is_given_up_ = false;
   mutable std::mutex mutex_;
-  drivers::FsckFacts facts_;  // Guarded by mutex_.
+  admin::StorageCheck facts_;  // Guarded by mutex_.
   /// One for each pass. They outlive their pass, because the logic thread still uses a pass's
   /// executor for a moment after it has delivered the last result.
   std::list<ports::asio::io_context> loops_;

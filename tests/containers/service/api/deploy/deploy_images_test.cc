@@ -66,7 +66,7 @@ class DeployImagesTest : public ContainerApiTest {
     container::Backup backup = open_backup(saved, container::SecretBox(kSealingKey)).value();
     EXPECT_EQ(container::read_backup(files_of(with_key(saved))).value().stacks.at("shop").images,
               saved.stacks.at("shop").images);
-    return restore_steps(backup, {"shop"}).value().back().body;
+    return core::json_of(restore_steps(backup, {"shop"}).value().back().deploy);
   }
   static container::Backup with_key(container::Backup backup) {
     backup.sealing_key = "key";

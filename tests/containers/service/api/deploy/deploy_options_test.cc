@@ -19,7 +19,8 @@ class DeployOptionsTest : public testing::Test {
 
   core::Result<DeployRequest> read(const std::string& compose, ApiJson body = ApiJson::object()) {
     body["compose"] = compose;
-    return read_deploy_request(state, "shop", body, container::SecretBox("key"), &diagnostics);
+    TRY(const auto asked, core::read_request<api::Deploy>(body));
+    return read_deploy_request(state, "shop", asked, container::SecretBox("key"), &diagnostics);
   }
 
   container::State state;

@@ -18,11 +18,11 @@ class DeployedOwnersTest : public ContainerApiTest {
     container::Upload conf;
     conf.entries[""] = {UploadEntry::Kind::directory, 0755, uid, uid};
     conf.entries["file"] = std::move(file);
-    const ApiJson files{
-        {container::compose::tree_upload_name("conf"), file_json({.content = core::encoded(conf)})},
-        {"key", file_json({.content = "secret"})},
-        {container::compose::mode_upload_name("key"),
-         file_json({.content = fmt::format("600 {0} {0}", uid)})}};
+    const ApiJson files{{container::compose::tree_upload_name("conf"),
+                         core::json_of(deploy_file({.content = core::encoded(conf)}))},
+                        {"key", core::json_of(deploy_file({.content = "secret"}))},
+                        {container::compose::mode_upload_name("key"),
+                         core::json_of(deploy_file({.content = fmt::format("600 {0} {0}", uid)}))}};
     return {{"compose", "services: {db: {image: good, volumes: ['./conf:/c:ro', './key:/k:ro']}}"},
             {"files", files},
             {"project_owner", fmt::format("{0}:{0}", uid)}};

@@ -18,12 +18,14 @@ class PrivateFilesTest : public testing::Test {
 
   core::Result<DeployRequest> read(ApiJson body) {
     body["compose"] = "services: {web: {image: good, volumes: ['./tls.key:/tls.key:ro']}}";
-    return read_deploy_request(state_, "shop", body, container::SecretBox("key"));
+    TRY(const auto asked, core::read_request<api::Deploy>(body));
+    return read_deploy_request(state_, "shop", asked, container::SecretBox("key"));
   }
   /// An empty `mode` sends none.
   core::Result<DeployRequest> read_with_mode(const std::string& mode) {
-    ApiJson files{{"tls.key", file_json({.content = "secret"})}};
-    if (!mode.empty()) files[".clouduler/modes/tls.key.mode"] = file_json({.content = mode});
+    ApiJson files{{"tls.key", core::json_of(deploy_file({.content = "secret"}))}};
+    if (!mode.empty())
+      files[".clouduler/modes/tls.key.mode"] = core::json_of(deploy_file({.content = mode}));
     return read(ApiJson{{"files", files}});
   }
   void store(const DeployRequest& request) {

@@ -8,7 +8,7 @@ using PrometheusTest = DiscoveryTest;
 TEST_F(PrometheusTest, OnlyServicesThatOptInAreListed) {
   add("shop", "web", {{"prometheus.io/port", "80"}});
   add("shop", "off", {{"prometheus.io/scrape", "false"}});
-  EXPECT_EQ(prometheus_targets(state, "")->dump(), "[]");
+  EXPECT_EQ(core::json_of(prometheus_targets(state, "").value()).dump(), "[]");
   EXPECT_THAT(warnings(), testing::IsEmpty());
   EXPECT_EQ(prometheus_targets(state, "none").error().code, core::Errc::not_found);
 }
@@ -17,7 +17,7 @@ TEST_F(PrometheusTest, EachPlacedInstanceIsAGroupWhetherOrNotItIsHealthy) {
   add("shop", "web", {{"prometheus.io/scrape", "true"}, {"traefik.secret", "hash"}}, 3);
   state.instances.at({"shop", "web", 2}).seen.state = container::RunState::unhealthy;
   state.instances.at({"shop", "web", 3}) = {};
-  const ApiJson groups = prometheus_targets(state, "").value();
+  const ApiJson groups = core::json_of(prometheus_targets(state, "").value());
   ASSERT_EQ(groups.size(), 2U);
   EXPECT_EQ(groups[1].dump(),
             R"({"targets":["10.84.1.22:8080"],"labels":{"__meta_clouduler_stack":"shop",)"
@@ -33,12 +33,13 @@ TEST_F(PrometheusTest, LabelsInEitherFormChooseThePortPathSchemeAndNetwork) {
       {{"prometheus.io.scrape", "true"}, {"prometheus.io/port", "1"}, {"prometheus.io/path", "/m"}},
       1, {"edge", "back"});
   web.service_labels = {{"prometheus.io.port", "9100"}, {"prometheus.io/scheme", "https"}};
-  const ApiJson group = prometheus_targets(state, "edge")->at(0);
+  const ApiJson group = core::json_of(prometheus_targets(state, "edge").value()).at(0);
   EXPECT_EQ(group["targets"].dump(), R"(["10.84.1.21:9100"])");
   EXPECT_EQ(group["labels"].value("__metrics_path__", ""), "/m");
   EXPECT_EQ(group["labels"].value("__scheme__", ""), "https");
   web.labels["prometheus.io/network"] = "back";
-  EXPECT_EQ(prometheus_targets(state, "edge")->at(0)["targets"].dump(), R"(["10.84.2.21:9100"])");
+  EXPECT_EQ(core::json_of(prometheus_targets(state, "edge").value()).at(0)["targets"].dump(),
+            R"(["10.84.2.21:9100"])");
 }
 
 TEST_F(PrometheusTest, AnInvalidOptionRemovesOnlyItsService) {
@@ -65,7 +66,7 @@ TEST_F(PrometheusTest, UserLabelsAreSanitizedAndBounded) {
        {"a..", "second"},
        {"binary", "\xff"},
        {"long", std::string(5000, 'x')}});
-  const std::string text = prometheus_targets(state, "")->dump();
+  const std::string text = core::json_of(prometheus_targets(state, "").value()).dump();
   EXPECT_THAT(text, testing::HasSubstr(R"("__meta_clouduler_label_a__":"first",)"
                                        R"("__meta_clouduler_label_prometheus_io_scrape")"));
   EXPECT_THAT(warnings(), testing::ElementsAre(testing::HasSubstr("the label 'binary'")));

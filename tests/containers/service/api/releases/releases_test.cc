@@ -133,7 +133,14 @@ TEST_F(ReleasesApiTest, InvalidRequestsChangeNothing) {
   EXPECT_THAT(refused_post("/v1/stacks/shop/rollback", R"({"version": 1})"),
               StartsWith("404 stack shop has no version 1"));
   EXPECT_THAT(refused_post("/v1/stacks/shop/rollback"), HasSubstr("no earlier version"));
-  EXPECT_EQ(deploy(kNewShop, {{"dry_run", "yes"}})["message"], "'dry_run' must be true or false");
+  EXPECT_EQ(deploy(kNewShop, {{"dry_run", "yes"}})["message"],
+            "'dry_run' must be true or false, not a string");
+}
+
+TEST_F(ReleasesApiTest, ADeployIgnoresTheFieldsThatReleasedNodesIgnore) {
+  const ApiJson body = ApiJson::parse(R"({"unknown": 1, "unbuilt": 1, "resolve_images": "no",
+      "files": {"a": {"base64": "", "executable": 1, "unknown": 1}}})");
+  EXPECT_TRUE(deploy(kNewShop, body).contains("version"));
 }
 
 TEST_F(ReleasesApiTest, AOneOffRunIsMarkedAndCannotBeChanged) {
@@ -335,7 +342,7 @@ TEST_F(ReleasesApiTest, ARebalanceStartsExactlyTheConfirmedMoveAndOnlyOnce) {
   EXPECT_THAT(refused_post("/v1/rebalance", body), StartsWith("409 the plan is stale"));
   for (const char* invalid : {"{}", R"({"moves": []})", R"({"moves": [1]})",
                               R"({"moves": [{"instance": "shop.web.1"}]})"}) {
-    EXPECT_THAT(refused_post("/v1/rebalance", invalid), StartsWith("400 'moves'"));
+    EXPECT_THAT(refused_post("/v1/rebalance", invalid), StartsWith("400 'moves"));
   }
 }
 

@@ -1,0 +1,128 @@
+"""`clouduler status` and the verdicts of stacks, on three Docker hosts."""
+import json
+import socket
+import subprocess
+
+import pytest
+import requests
+from conftest import BINARY, wait_for
+from container_cluster import PATIENCE_SEC, ContainerCluster, run_cli
+from docker_host import Network
+from network_lab import network_cluster, web
+
+OK, WARNING, CRITICAL, UNKNOWN = range(4)
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with network_cluster("abc") as cluster:
+        yield cluster
+
+
+def status(node, *flags):
+    return subprocess.run([BINARY, "status", "--api", node.url, *flags], capture_output=True, text=True, check=False)
+
+
+def problems(node):
+    return {problem["id"]: problem for problem in node.get("/v1/status")["problems"]}
+
+
+def await_problem(node, name):
+    return wait_for(f"the problem {name}", lambda: problems(node).get(name), PATIENCE_SEC)
+
+
+def await_ok(cluster):
+    for node in cluster.nodes.values():
+        wait_for(f"an exit status of 0 on {node.name}", lambda node=node: status(node).returncode == OK, PATIENCE_SEC)
+
+
+def deploy(cluster, stack, services, status=0):
+    file = cluster.first.dir / f"{stack}.yaml"
+    file.write_text(json.dumps({"services": services}))
+    return run_cli(cluster, "stack", "deploy", "-c", file, stack, status=status)
+
+
+def test_a_fresh_cluster_with_default_settings_exits_with_0(tmp_path):
+    network = Network()
+    try:
+        cluster = ContainerCluster(network, tmp_path / "shared", names="a", settings={})
+        await_ok(cluster)
+        assert {name: one["severity"] for name, one in problems(cluster.first).items()} == {
+            "few-voters": "notice", "failover-timing": "notice"}
+        assert problems(cluster.first)["failover-timing"]["text"] in cluster.first.get("/v1/settings")["warnings"]
+        assert cluster.first.host.run(BINARY, "status").startswith("container cluster ")
+    finally:
+        network.close()
+
+
+def test_no_response_is_unknown():
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+        for flag in "--api", "--admin-endpoint":
+            done = subprocess.run([BINARY, "status", flag, url], capture_output=True, text=True, check=False)
+            assert (done.returncode, done.stdout) == (UNKNOWN, "") and url.removeprefix("http://") in done.stderr
+
+
+def test_a_crash_loop_is_a_problem_on_every_node_until_it_is_fixed(cluster):
+    deploy(cluster, "shop", {"web": web(), "db": web(command=["sh", "-c", "exit 3"])}, status=1)
+    for node in cluster.nodes.values():
+        assert "keeps restarting; it last exited with code 3" in await_problem(node, "service-failed:shop.db")["text"]
+    done = status(cluster.first)
+    assert done.returncode == CRITICAL and "remedy: see `clouduler service ps shop.db`" in done.stdout
+    assert ["shop", "failed", "1/2"] in [line.split() for line in done.stdout.splitlines()]
+    assert run_cli(cluster, "stack", "ls").splitlines()[1].split()[-1] == "failed"
+    assert {one["name"]: one["verdict"]["state"] for one in cluster.first.get("/v1/stacks/shop")["services"]} == {
+        "db": "failed", "web": "up"}
+    assert ('clouduler_container_problem{kind="service-failed",subject="shop.db",severity="critical"} 1'
+            in requests.get(cluster.first.url + "/metrics", timeout=20).text)
+
+    deploy(cluster, "shop", {"web": web(), "db": web(on="b")})
+    await_ok(cluster)
+    assert "would not survive the loss of node b" in await_problem(cluster.first, "stack-at-risk:shop")["text"]
+    assert json.loads(status(cluster.first, "--json").stdout)["resilience"]["survives"] is False
+    deploy(cluster, "shop", {"web": web(), "db": web()})
+    wait_for("the forecast", lambda: cluster.first.get("/v1/status")["resilience"]["survives"], PATIENCE_SEC)
+    cluster.remove("shop")
+
+
+def test_no_command_reports_success_while_a_port_is_open_on_no_node(cluster):
+    programs = []
+    try:
+        for node in cluster.nodes.values():
+            programs.append(node.host.popen("busybox", "httpd", "-f", "-p", "8053"))
+            wait_for("the other program", lambda node=node: ":8053 " in node.host.run("ss", "-ltn"), PATIENCE_SEC)
+        for version in "12":
+            deploy(cluster, "taken", {"web": web(ports=["8053:80"], environment=[f"VERSION={version}"])}, status=1)
+        run_cli(cluster, "stack", "stop", "taken")
+        for words in ("service", "start", "taken.web"), ("service", "restart", "taken.web"), ("stack", "rollback", "taken"):
+            assert "port 8053/tcp of service web is open on no node" in run_cli(cluster, *words, status=1)
+        assert "open on no node" in await_problem(cluster.first, "service-failed:taken.web")["text"]
+    finally:
+        for program in programs:
+            program.kill()
+            program.wait()
+    await_ok(cluster)
+    cluster.remove("taken")
+
+
+def test_a_dead_node_and_a_lost_quorum_are_reported_until_they_are_repaired(cluster):
+    a, b, c = cluster.nodes.values()
+    deploy(cluster, "site", {"web": web()})
+    c.power_off()
+    assert await_problem(a, "node-unreachable:c")["since"]
+    assert "only 2 of 3 voters" in problems(a)["quorum-at-risk"]["text"]
+    assert status(a).returncode == CRITICAL and a.get("/v1/status")["resilience"]["survives"] is False
+
+    b.power_off()
+    await_problem(a, "no-quorum")
+    done = status(a, "--json")
+    shown = json.loads(done.stdout)
+    assert (done.returncode, shown["quorum"]) == (CRITICAL, False)
+    assert {one["state"] for one in shown["nodes"]} == {one["verdict"]["state"] for one in shown["stacks"]} == {"unknown"}
+
+    b.power_on()
+    c.power_on()
+    cluster.wait_healthy()
+    await_ok(cluster)
+    cluster.remove("site")
