@@ -33,10 +33,12 @@ clouduler_component(base_drivers PCH async FUZZED DEPS base_ports
   DIRS src/base/drivers)
 clouduler_component(streams_adapters PCH async FUZZED DEPS base_adapters streams_ports streams_model
   DIRS src/streams/adapters)
-clouduler_component(streams_drivers PCH async FUZZED
+clouduler_component(streams_requests PCH async FUZZED
   DEPS base_drivers streams_ports streams_model
-  DIRS src/streams/engine src/streams/http src/streams/kafka src/streams/node)
+  DIRS src/streams/engine src/streams/http src/streams/kafka src/streams/node/topics)
 
+clouduler_component(streams_drivers PCH async COLD FUZZED DEPS streams_requests
+  DIRS src/streams/node EXCLUDE ^src/streams/node/topics/)
 clouduler_component(containers_model PCH pure COLD FUZZED DEPS base_model
   DIRS src/containers/model)
 clouduler_component(containers_adapters PCH async COLD FUZZED DEPS base_adapters containers_model

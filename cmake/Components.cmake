@@ -37,7 +37,7 @@ clouduler_pch(async HEADERS ${PCH_ASYNC} OPTIMIZE ${ASYNC_OPTIMIZE})
 # Most of the time for one file goes into templates that its neighbours instantiate too. A folder
 # such as src/streams/engine is therefore compiled with its subfolders, in batches of about this many
 # bytes of source. A compiler needs up to 3 GB of memory for one.
-set(UNITY_BYTES 330000)
+set(UNITY_BYTES 410000)
 
 # Sets `out` to generated files that include the sources. CMake's own unity files have absolute
 # paths, so that two clones could not share them through ccache.

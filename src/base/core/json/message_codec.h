@@ -43,4 +43,10 @@ Result<T> read_response(const nlohmann::ordered_json& json) {
   return codec_detail::read_message<T>(json, codec_detail::Sender::node);
 }
 
+/// The same for a value-initialized `message` of the described type.
+inline Result<void> read_response(const MessageType& type, const nlohmann::ordered_json& json,
+                                  void* message) {
+  return codec_detail::read_message(type, json, codec_detail::Sender::node, message);
+}
+
 }  // namespace core

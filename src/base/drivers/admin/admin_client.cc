@@ -112,11 +112,17 @@ tl::unexpected<core::Error> AdminClient::unsupported(std::string problem) const 
   return core::fail(core::Errc::conflict, std::move(problem), wrong_server_remedy(api_));
 }
 
-tl::unexpected<core::Error> AdminClient::malformed(core::HttpMethod method, std::string_view target,
-                                                   const core::Error& error) const {
-  return core::fail(method == core::HttpMethod::get ? core::Errc::unavailable : core::Errc::unknown,
-                    fmt::format("the response from {} is malformed: {}", target, error.context),
-                    wrong_server_remedy(api_));
+ports::Task<core::Result<void>> AdminClient::call_into(core::HttpMethod method, std::string target,
+                                                       ApiJson body, ApiJson& json,
+                                                       const core::MessageType& type,
+                                                       void* response) {
+  CO_TRY(json, co_await change(method, target, std::move(body)));
+  const auto read = core::read_response(type, json, response);
+  if (read) co_return read;
+  co_return core::fail(
+      method == core::HttpMethod::get ? core::Errc::unavailable : core::Errc::unknown,
+      fmt::format("the response from {} is malformed: {}", target, read.error().context),
+      wrong_server_remedy(api_));
 }
 
 }  // namespace drivers

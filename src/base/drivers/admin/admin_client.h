@@ -84,14 +84,16 @@ class AdminClient {
   template <class Response>
   ports::Task<core::Result<Reply<Response>>> call(core::HttpMethod method, std::string target,
                                                   ApiJson body) {
-    CO_TRY(ApiJson json, co_await change(method, target, std::move(body)));
-    auto response = core::read_response<Response>(json);
-    if (!response) co_return malformed(method, target, response.error());
-    co_return Reply<Response>{std::move(*response), std::move(json)};
+    Reply<Response> reply{};
+    CO_TRY_VOID(co_await call_into(method, std::move(target), std::move(body), reply.json,
+                                   core::kTypeOf<Response>, static_cast<Response*>(&reply)));
+    co_return reply;
   }
 
-  tl::unexpected<core::Error> malformed(core::HttpMethod method, std::string_view target,
-                                        const core::Error& error) const;
+  /// Not a template, because each message would otherwise compile its own copy.
+  ports::Task<core::Result<void>> call_into(core::HttpMethod method, std::string target,
+                                            ApiJson body, ApiJson& json,
+                                            const core::MessageType& type, void* response);
 
   std::shared_ptr<ports::AdminChannel> channel_;
   AdminApiName api_;
