@@ -13,10 +13,18 @@
 #include "base/cli/tell.h"
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/duration.h"
+#include "base/core/json/json_reader.h"
+#include "base/core/json/message_codec.h"
 #include "streams/cli/admin/problem_list.h"
 #include "streams/model/health/problem_kinds.h"
 
 namespace app {
+
+/// A part of the output of `admin backup --json`.
+struct ScheduledBackup {
+  std::string cluster;
+};
+
 namespace {
 
 constexpr core::Time kFirstBackupRetry = std::chrono::seconds(5);
@@ -30,8 +38,8 @@ std::atomic<bool>& is_schedule_stopped() {
   return is_stopped;
 }
 
-/// invalid: the command has refused its flags.
-core::Result<void> run_backup_step(std::vector<std::string> words) {
+/// Returns the command's output. invalid: the command has refused its flags.
+core::Result<std::string> run_backup_step(std::vector<std::string> words) {
   words.insert(words.begin(), {"/proc/self/exe", "admin"});
   TRY(const auto result, adapters::run_program(words, {.timeout = kMaxBackupStepTime,
                                                        .cancel = &is_schedule_stopped(),
@@ -40,7 +48,7 @@ core::Result<void> run_backup_step(std::vector<std::string> words) {
   (void)std::fflush(stdout);
   const std::string_view errors = core::trimmed(result.error_line, "\n");
   if (!errors.empty()) tell("{}\n", errors);
-  if (result.succeeded()) return {};
+  if (result.succeeded()) return result.output;
   core::Error error = result.error();
   if (!errors.empty()) error.context = errors.substr(errors.rfind('\n') + 1);
   const bool is_refused =
@@ -50,17 +58,21 @@ core::Result<void> run_backup_step(std::vector<std::string> words) {
 }
 
 core::Result<void> back_up_and_prune(const Flags& flags, const std::vector<FlagSpec>& specs) {
-  std::vector<std::string> backup{"backup"};
+  std::vector<std::string> backup{"backup", "--json"};
   for (const FlagSpec& spec : specs) {
-    if (!flags.is_typed(spec.name)) continue;
+    if (!flags.is_typed(spec.name) || spec.name == "json") continue;
     backup.push_back("--" + spec.name + (spec.value.empty() ? "" : "=" + flags.text(spec.name)));
   }
-  TRY_VOID(run_backup_step(backup));
+  TRY(const std::string output, run_backup_step(backup));
   if (!flags.is_set("prune-older-than")) return {};
-  // The prune would otherwise read these two from the environment.
-  return run_backup_step({"prune-backups", "--from=" + flags.text("to"), "--keep=1",
-                          "--timeout=" + flags.text("timeout"),
-                          "--older-than=" + flags.text("prune-older-than")});
+  TRY(const auto written,
+      core::read_response<ScheduledBackup>(core::json_or_null<nlohmann::ordered_json>(output)));
+  // The prune would otherwise read --keep and --timeout from the environment.
+  TRY_VOID(
+      run_backup_step({"prune-backups", "--json", "--from=" + flags.text("to"), "--keep=1",
+                       "--timeout=" + flags.text("timeout"), "--only-cluster=" + written.cluster,
+                       "--older-than=" + flags.text("prune-older-than")}));
+  return {};
 }
 
 core::Result<void> write_backup_problems(const Flags& flags, const core::Result<void>& done) {
@@ -83,7 +95,10 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
       !core::parse_duration_ms(flags.text("prune-older-than"))) {
     return flags.refuse("prune-older-than", "must be a duration such as 12h or 30d");
   }
-  TRY_VOID(write_backup_problems(flags, {}));
+  // A failure from before a restart stays until a backup succeeds.
+  if (std::error_code error; !std::filesystem::exists(flags.text("problems-file"), error)) {
+    TRY_VOID(write_backup_problems(flags, {}));
+  }
   is_schedule_stopped() = false;
   for (const int number : {SIGINT, SIGTERM}) {
     (void)std::signal(number, [](int /*number*/) { is_schedule_stopped() = true; });
@@ -93,8 +108,8 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
     auto next = std::chrono::steady_clock::now() + interval;
     const core::Result<void> done = back_up_and_prune(flags, specs);
     if (is_schedule_stopped()) break;
-    if (is_first && !done && done.error().code == core::Errc::invalid) return kUsage;
     TRY_VOID(write_backup_problems(flags, done));
+    if (is_first && !done && done.error().code == core::Errc::invalid) return kUsage;
     if (!done) next = std::chrono::steady_clock::now() + std::min(retry, interval);
     retry = done ? kFirstBackupRetry : std::min(2 * retry, kMaxBackupRetry);
     while (!is_schedule_stopped() && std::chrono::steady_clock::now() < next) {
@@ -111,8 +126,8 @@ std::vector<FlagSpec> backup_schedule_flags() {
                             "Keep running, and start a backup at once and then at this interval. A "
                             "failed backup is retried sooner"}),
           without_variable({"prune-older-than", "AGE", "",
-                            "With --every, delete the backups older than this, such as 30d, after "
-                            "each complete backup"}),
+                            "With --every, delete this cluster's backups older than this, such as "
+                            "30d, after each complete backup"}),
           without_variable({"problems-file", "FILE", "",
                             "With --every, write the failure of the latest backup to this file as "
                             "JSON, for a container's health check"})};

@@ -133,6 +133,17 @@ int run_verify_backup(const Invocation& invocation) {
   return run_on_repository(kVerifyBackupCommand, invocation.flags, RepositoryAccess::read, work);
 }
 
+/// Empty if the flag is not on the command line.
+core::Result<std::string> typed_cluster_identity(const Flags& flags, const std::string& flag) {
+  if (!flags.is_typed(flag)) return "";
+  if (flags.text(flag).size() == core::text_of(core::ClusterIdentity{}).size()) {
+    return flags.text(flag);
+  }
+  return flags.refuse(flag,
+                      "must be a cluster identity of 32 hexadecimal digits; list them with "
+                      "`clouduler admin backups --from URL`");
+}
+
 core::Result<drivers::PruneRequest> parse_prune_request(const Flags& flags) {
   // `clouduler verify` also reads CLOUDULER_KEEP, with another meaning.
   const bool has_limit = flags.is_typed("keep") || flags.is_set("older-than");
@@ -142,14 +153,11 @@ core::Result<drivers::PruneRequest> parse_prune_request(const Flags& flags) {
                       "--drop-cluster IDENTITY");
   }
   drivers::PruneRequest request;
-  if (flags.is_typed("drop-cluster")) {
-    request.dropped_cluster = flags.text("drop-cluster");
-    if (request.dropped_cluster.size() != core::text_of(core::ClusterIdentity{}).size()) {
-      return flags.refuse("drop-cluster",
-                          "must be a cluster identity of 32 hexadecimal digits; list them with "
-                          "`clouduler admin backups --from URL`");
-    }
+  if (flags.is_typed("only-cluster") && flags.is_typed("drop-cluster")) {
+    return core::fail(core::Errc::invalid, "use either --only-cluster or --drop-cluster");
   }
+  TRY(request.dropped_cluster, typed_cluster_identity(flags, "drop-cluster"));
+  TRY(request.policy.only_cluster, typed_cluster_identity(flags, "only-cluster"));
   if (!has_limit) {
     request.policy.keep = kMaxKeptBackups;
   } else if (flags.is_set("keep")) {
@@ -265,6 +273,8 @@ CommandSpec admin_prune_backups_command() {
       .flags = repository_flags(
           {{"keep", "N", "", "Number of newest complete backups to keep for each source cluster"},
            {"older-than", "AGE", "", "Delete only backups older than this, such as 30d or 12h"},
+           without_variable({"only-cluster", "IDENTITY", "",
+                             "Delete only backups of this cluster, and keep those of all others"}),
            {"drop-cluster", "IDENTITY", "",
             "Delete all backups of this earlier cluster, including its last one"},
            dry_run_flag("Show the backups that would be deleted, and change nothing")}),

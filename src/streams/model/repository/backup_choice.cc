@@ -58,12 +58,15 @@ PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy,
     core::Index furthest{};
     std::uint64_t seen = 0;
   };
+  const auto is_foreign = [&policy](const BackupSummary& backup) {
+    return !policy.only_cluster.empty() && core::text_of(backup.cluster) != policy.only_cluster;
+  };
   PrunePlan plan;
   std::map<core::ClusterIdentity, Source> sources;
   std::set<std::string> complete;
   for (const BackupSummary& backup : catalog.backups) {
     complete.insert(backup.id);
-    if (backup.is_partial || backup.cluster == policy.dropped) continue;
+    if (backup.is_partial || backup.cluster == policy.dropped || is_foreign(backup)) continue;
     if (is_misdated(catalog, backup, now.date_ms())) continue;
     const auto [at, is_newest] = sources.try_emplace(backup.cluster);
     if (is_newest) plan.newest.push_back(backup.id);
@@ -88,6 +91,7 @@ PrunePlan plan_prune(const BackupCatalog& catalog, PrunePolicy policy,
     plan.expired.push_back(backup.id);
   }
   for (const BackupSummary& backup : catalog.pending) {
+    if (is_foreign(backup)) continue;
     const auto source = sources.find(backup.cluster);
     const bool is_superseded =
         source != sources.end() && source->second.newest_ms > backup.began_ms;

@@ -35,6 +35,7 @@ struct PrunePolicy {
   std::uint64_t keep = 1;  // The newest backups of each cluster. At least one is always kept.
   std::uint64_t older_than_ms = 0;
   std::optional<core::ClusterIdentity> dropped{};  // All backups of this cluster are deleted.
+  std::string only_cluster{};  // If not empty, the backups of other cluster identities all stay.
 };
 
 /// A pending backup counts as killed after this time.

@@ -1,4 +1,5 @@
 """The stack of `storage deploy-streams` on three machines, with an S3 server in place of Ceph's gateways."""
+import os
 import subprocess
 
 import pytest
@@ -11,6 +12,10 @@ from self_hosting_test import import_images
 from conftest import BINARY, wait_for
 
 pytestmark = [pytest.mark.long, pytest.mark.load, pytest.mark.timeout(900)]
+
+
+def is_restorable(repository):
+    return subprocess.run([BINARY, "admin", "verify-backup", "--from", repository], env=os.environ | ENV, check=False).returncode == 0
 
 
 def test_the_stack_backs_itself_up_and_its_problems_reach_the_cluster(cluster, tmp_path):
@@ -46,7 +51,11 @@ def test_the_stack_backs_itself_up_and_its_problems_reach_the_cluster(cluster, t
         wait_for("a failed backup", lambda: "reported-backup-failing:streams" in problems(), 60)
         s3.bucket("backups")
         wait_for("a backup", lambda: problems() == set(), 120)
-        assert s3.keys("backups")
+        assert is_restorable(bucket)
+        (tmp_path / "share").mkdir()
+        deploy(f"--backup-to={tmp_path / 'share'}")
+        wait_for("a backup in the directory", lambda: is_restorable(tmp_path / "share"), 120)
+        deploy("--backup-to=none")
 
         monitor = machines.nodes[machines.wait_running("streams.monitor.1")]
         busy = {monitor.name, machines.wait_running("streams.postgres.1")}

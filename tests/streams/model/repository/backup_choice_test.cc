@@ -69,6 +69,15 @@ TEST(PrunePlanTest, APartialBackupDoesNotCountAndGoesOnlyAfterEnoughCompleteOnes
   EXPECT_EQ(plan_prune(catalog, {1, 0}, core::PlausibleTime::exact(400)), PrunePlan());
 }
 
+TEST(PrunePlanTest, APruneOfOneClusterKeepsAllBackupsOfTheOthers) {
+  BackupCatalog catalog = three();
+  catalog.backups.insert(catalog.backups.begin(), {backup("y", 500, 2), backup("x", 400, 2)});
+  catalog.pending.push_back(backup("killed", 50));
+  const PrunePolicy policy{.only_cluster = core::text_of(catalog.backups[0].cluster)};
+  const PrunePlan expected{.expired = {"x"}, .abandoned = {}, .finished = {}, .newest = {"y"}};
+  EXPECT_EQ(plan_prune(catalog, policy, core::PlausibleTime::exact(600)), expected);
+}
+
 TEST(PrunePlanTest, AClusterIsDroppedOnlyInFavorOfANewerCompleteBackup) {
   BackupCatalog catalog{{backup("new", 200, 2), backup("old", 100)}, {}, {}};
   const core::ClusterIdentity old = catalog.backups[1].cluster;
