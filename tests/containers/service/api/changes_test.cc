@@ -206,6 +206,14 @@ TEST_F(ContainerApiTest, AComposeFileThatCannotBeRunIsRefusedWithItsLines) {
   EXPECT_TRUE(service.world.state().stacks.empty());
 }
 
+TEST_F(ContainerApiTest, NullDoesNotDropTheStoredInputsOfAStack) {
+  for (const char* field : {"keep_inputs", "variables", "files", "replicas"}) {
+    const ApiJson body{{"compose", "services: {web: {image: nginx}}"}, {field, nullptr}};
+    EXPECT_THAT(refusal(HttpMethod::put, "/v1/stacks/shop", body.dump()),
+                AllOf(HasSubstr("400 "), HasSubstr(field)));
+  }
+}
+
 TEST_F(ContainerApiTest, WithoutALeaderNothingIsChanged) {
   service.has_leader = false;
   EXPECT_EQ(refusal(HttpMethod::put, "/v1/nodes/b", R"({"availability":"drained"})"),

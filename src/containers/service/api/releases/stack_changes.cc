@@ -363,10 +363,23 @@ void drop_mistyped_fields(ApiJson& body) {
   }
 }
 
+/// If null counted as an omitted field here, the deploy would drop stored inputs or choices.
+core::Result<void> refuse_null_inputs(const ApiJson& body) {
+  for (const char* field :
+       {"keep_inputs", "variables", "files", "merged_by_default", "stopped_services", "replicas",
+        "cluster_network", "ingress_ports", "image_ids", "images"}) {
+    if (!body.contains(field) || !body[field].is_null()) continue;
+    return core::fail(core::Errc::invalid, fmt::format("'{}' must not be null", field),
+                      "set it or omit it");
+  }
+  return {};
+}
+
 }  // namespace
 
 core::Result<DeployTask> deploy_stack(ApiCall& call) {
   TRY(ApiJson body, call.read_object());
+  TRY_VOID(refuse_null_inputs(body));
   drop_mistyped_fields(body);
   TRY(api::Deploy asked, core::read_request<api::Deploy>(body));
   return run_deploy(call, std::move(asked));
