@@ -35,7 +35,9 @@ std::string notify_text(const NotifyReply& all) {
 }
 
 AdminTask notify_add(AdminCall& call) {
-  api::NewWebhook request{"", call.flags.text("format"), call.flags.text("min-severity")};
+  api::NewWebhook request{};
+  if (call.flags.is_set("format")) request.format = call.flags.text("format");
+  if (call.flags.is_set("min-severity")) request.min_severity = call.flags.text("min-severity");
   CO_TRY(request.url, read_receiver_url(call.flags));
   CO_TRY(const auto all,
          co_await call.client.put<api::NotificationSettings>(webhook_target(call), request));
@@ -77,7 +79,7 @@ std::vector<CommandSpec> notify_commands() {
       {"url-file", "FILE", "",
        "File with the secret URL, or - for stdin; without it, the command prompts"});
   return {{.path = "notify add",
-           .summary = "Add or replace a webhook that is notified when problems begin and end",
+           .summary = "Add or change a webhook that is notified when problems begin and end",
            .arguments = {"NAME"},
            .flags = api_flags(
                {url,
@@ -87,7 +89,8 @@ std::vector<CommandSpec> notify_commands() {
                  "Lowest severity that is sent: notice, unknown, warning or critical"}}),
            .examples = "  # Notify a Slack channel\n"
                        "  clouduler notify add ops --format slack --url-file slack-url.txt\n",
-           .run = calls(kContainerApi, notify_add)},
+           .run = calls(kContainerApi, notify_add),
+           .details = "An existing webhook keeps its format and severity unless you pass them."},
           {.path = "notify ls",
            .summary = "List the webhooks and the heartbeat, without their URLs",
            .arguments = {},

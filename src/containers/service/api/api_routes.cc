@@ -408,7 +408,8 @@ Section notification_section() {
     {kRead, "/v1/notifications", kViewer, kNoBody, from_view<notification_settings>(),
      "Lists the webhooks and the heartbeat, without their URLs."},
     {kPut, "/v1/notifications/webhooks/{name}", kAdmin, kListenerLimit, with<set_webhook>(),
-     "Adds or replaces a webhook. The defaults are `json` and `unknown`."},
+     "Adds or changes a webhook. An omitted field keeps its value, or for a new webhook is `json` "
+     "or `unknown`."},
     {kDelete, "/v1/notifications/webhooks/{name}", kAdmin, kListenerLimit, with<remove_webhook>(),
      "Removes a webhook and its queued messages."},
     {kPost, "/v1/notifications/webhooks/{name}/test", kAdmin, kListenerLimit, with<test_webhook>(),

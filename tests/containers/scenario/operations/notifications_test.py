@@ -164,6 +164,9 @@ def test_only_an_admin_sets_and_tests_a_url_and_no_output_has_it(network, receiv
     assert "maximum of 8" in call("PUT /webhooks/ninth", {"url": receiver.url("json")}, 409)["message"]
     assert len(node.call("GET", "/v1/notifications", viewer).json()["webhooks"]) == 8
 
+    changed = call("PUT /webhooks/slack", {"url": receiver.url("slack")})["webhooks"]
+    assert {one["name"]: one["format"] for one in changed}["slack"] == "slack"
+
     node.run("node", "rotate-keys")
     wait_for("the new keys", lambda: "keys-rotated" in node.ask("/v1/events"), PATIENCE_SEC)
     for name in "json", "slack", "discord", "ntfy":

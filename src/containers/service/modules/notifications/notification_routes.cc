@@ -86,6 +86,7 @@ NotificationsTask set_webhook(ApiCall& call, api::NewWebhook request) {
   }
   container::SetWebhook command{.name = call.name, .settings = {}, .at_ms = call.timers.wall_now()};
   container::WebhookSettings& settings = command.settings;
+  if (webhooks.contains(call.name)) settings = webhooks.at(call.name).settings;
   CO_TRY(settings.encrypted_url, encrypt_webhook_url(call, call.name, request.url));
   settings.format = enum_of_choice(request.format, settings.format);
   settings.min_severity = enum_of_choice(request.min_severity, settings.min_severity);
