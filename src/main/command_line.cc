@@ -154,8 +154,10 @@ std::optional<Parsed> unknown_flag(const Tree& tree, const CLI::App& at, const s
   }
   // A flag before its command is unknown too, but its spelling is right.
   const std::string meant = suggest_flag(flags, *flag);
-  const bool is_new = !meant.empty() && meant != flag->substr(0, flag->find('='));
-  return wrong(at, "unknown flag " + *flag + hint, is_new ? "`" + meant + "`" : "");
+  if (meant == flag->substr(0, flag->find('='))) {
+    return wrong(at, "unknown flag " + *flag + " (put flags after the command)");
+  }
+  return wrong(at, "unknown flag " + *flag + hint, meant.empty() ? "" : "`" + meant + "`");
 }
 
 /// Words that belong to nothing, or CLI11's own explanation if there are none.

@@ -33,9 +33,7 @@ constexpr auto kForeignCommands = std::to_array<Translation>({
     {"acls", "token"}, {"brokers", "admin nodes"}, {"topic alter", "topic configure"},
     // Standard verbs that are no aliases, because the command does something else.
     {"admin inspect", "admin stream"}, {"admin inspect", "admin cluster"},
-    {"stack inspect", "stack ps"}, {"instance inspect", "instance health"},
-    {"instance inspect", "instance ls"},
-    {"drive inspect", "drive ls"}, {"token inspect", "token ls"},
+    {"drive inspect", "drive ls"}, {"token inspect", "token ls"}, {"notify inspect", "notify ls"},
     {"registry inspect", "registry ls"}, {"settings inspect", "settings get"},
     {"storage ls", "storage status"}, {"cluster ls", "node ls"}, {"backup ls", "backup status"},
     {"backup ls", "volume backups"}, {"backup ls", "admin backups"},

@@ -8,7 +8,6 @@
 
 #include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
-#include "containers/cli/deploy_progress.h"
 #include "containers/model/health/instance_judge.h"
 #include "containers/model/health/verdict.h"
 
@@ -66,26 +65,26 @@ Task<Result<AwaitedStack>> poll_instances(AdminClient& client, const InstanceWai
   } else {
     CO_TRY(stack, co_await client.get<api::WholeStack>("/v1/stacks/" + escaped(wait.stack)));
   }
-  auto& [instances, leaving, volumes] = details.runs;
+  const std::vector<api::Instance>& instances = details.runs.instances;
   if (details.applied_index.value_or(stack.summary.version) < wait.index ||
       (wait.is_removed && !instances.empty())) {
     co_return core::fail(Errc::unavailable, "the node has not applied this change yet");
   }
-  if (wait.is_selected) {
-    std::erase_if(instances, [&wait](const auto& one) { return !wait.is_selected(one.id); });
-    std::erase_if(leaving, [&wait](const auto& one) { return !wait.is_selected(one.id); });
-  }
-  if (!instances.empty() && !instances.front().verdict) {
+  if (wait.is_selected) select_instances(details, wait.is_selected);
+  const bool lacks_verdicts = !instances.empty() && !instances.front().verdict;
+  if (wait.inspect) CO_TRY_VOID(wait.inspect(stack));
+  if (lacks_verdicts) {
     const auto now = std::chrono::duration_cast<core::Time>(Clock::now().time_since_epoch());
     judge.judge(details.runs, details.updates, stack.summary.version, now);
   }
-  if (wait.inspect) CO_TRY_VOID(wait.inspect(stack));
   co_return stack;
 }
 
 /// Prints the warnings about the ports of the stack's selected services, and returns the failures.
 /// A node of an earlier release cannot check the ports, which is no failure.
-Task<Result<void>> check_ports(AdminClient& client, const AwaitedStack& stack, int attempts) {
+Task<Result<void>> check_ports(AdminClient& client, const InstanceWait& wait,
+                               const AwaitedStack& stack, int attempts) {
+  const std::vector<api::Instance>& instances = stack.details.runs.instances;
   const std::string target = "/v1/stacks/" + escaped(stack.summary.name) + "/ports";
   for (bool is_retry = false;; is_retry = true) {
     if (is_retry) co_await pause_for(kPortCheckPause);
@@ -100,9 +99,9 @@ Task<Result<void>> check_ports(AdminClient& client, const AwaitedStack& stack, i
     std::vector<std::string> failures;
     for (const api::PortFinding& one :
          ports->findings ? *ports->findings : container::judge_ports(*ports)) {
-      if (std::ranges::count(stack.details.runs.instances, one.service, &api::Instance::service) ==
-          0)
-        continue;
+      const bool is_awaited =
+          std::ranges::count(instances, one.service, &api::Instance::service) > 0;
+      if (wait.is_selected && !is_awaited) continue;
       if (one.is_failure) failures.push_back(one.text);
       if (!one.is_failure) warnings += "warning: " + one.text + "\n";
     }
@@ -122,14 +121,14 @@ Task<Result<AwaitedStack>> await_up(AdminClient& client, InstanceWait wait) {
     if (!stack && stack.error().code != Errc::unavailable) co_return stack;
     if (stack) tell("{}", progress.look(stack->details));
     if (progress.end() == DeployProgress::End::up) {
-      if (wait.checks_ports) CO_TRY_VOID(co_await check_ports(client, *stack, kPortChecks));
+      if (wait.checks_ports) CO_TRY_VOID(co_await check_ports(client, wait, *stack, kPortChecks));
       co_return stack;
     }
     if (progress.end() == DeployProgress::End::failed) {
       co_await print_failures(client, progress.failures());
       // Another program's port may have kept a container with a port in host mode from starting.
       Result<void> ports;
-      if (wait.checks_ports) ports = co_await check_ports(client, *stack, 1);
+      if (wait.checks_ports) ports = co_await check_ports(client, wait, *stack, 1);
       if (!ports) tell("{}\n", ports.error().context);
       co_return core::fail(Errc::conflict, progress.missing());
     }

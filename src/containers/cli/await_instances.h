@@ -6,12 +6,10 @@
 
 #include "base/cli/client/admin_call.h"
 #include "base/cli/wait_flags.h"
-#include "containers/model/api/stacks.h"
+#include "containers/cli/deploy_progress.h"
 
 namespace app {
 
-/// Selects instances, and their stopping containers, by their ID.
-using InstanceFilter = std::function<bool(const std::string& id)>;
 using AwaitedStack = Reply<api::WholeStack>;
 
 /// What a command polls for, and for how long.
@@ -26,8 +24,8 @@ struct InstanceWait {
   std::uint64_t version = 0;
   bool checks_ports = false;
   bool is_removed = false;  // The stack is gone, so the response has only `details.runs`.
-  /// Sees each response with the selected instances and their verdicts. An `unavailable` error
-  /// skips the response, and any other error ends the wait.
+  /// Sees each response with the selected instances. An `unavailable` error skips the response, and
+  /// any other error ends the wait.
   std::function<core::Result<void>(AwaitedStack&)> inspect{};
 };
 

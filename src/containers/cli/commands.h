@@ -63,6 +63,9 @@ constexpr const char* kGitWorker = "git-worker";
 std::string stack_table(const Reply<api::StackList>& list);
 std::string node_table(const Reply<api::NodeList>& list);
 
+/// Replaces the `verdict` of each row by its state, which fits into a table's cell.
+ApiJson with_short_verdicts(ApiJson rows);
+
 /// Lists the instances, the stopping containers and the volumes that stay on their node.
 std::string instance_table(api::InstanceList list);
 

@@ -9,6 +9,29 @@
 #include "containers/model/health/instance_judge.h"
 
 namespace app {
+namespace {
+
+/// A node judges each stack by itself, but a drain can also move a service that this one needs.
+bool may_need_another_stack(const api::Instance& failed, const std::vector<api::Instance>& all) {
+  const auto cause = failed.verdict->cause.value_or("");
+  return (cause == "unhealthy" || cause == "crash_loop") &&
+         std::ranges::any_of(all, [&failed](const api::Instance& other) {
+           return other.stack != failed.stack && other.restarts == 0 &&
+                  (other.state == "preparing" || other.state == "starting");
+         });
+}
+
+}  // namespace
+
+void select_instances(api::StackDetails& stack, const InstanceFilter& is_selected) {
+  auto& [instances, leaving, volumes] = stack.runs;
+  std::erase_if(instances, [&](const auto& one) { return !is_selected(one.id); });
+  std::erase_if(leaving, [&](const auto& one) { return !is_selected(one.id); });
+  std::erase_if(volumes, [&](const auto& one) { return !is_selected(one.instance); });
+  std::erase_if(stack.updates, [&stack](const api::Update& one) {
+    return std::ranges::count(stack.runs.instances, one.service, &api::Instance::service) == 0;
+  });
+}
 
 std::string DeployProgress::look(const api::StackDetails& stack) {
   const std::vector<api::Instance>& instances = stack.runs.instances;
@@ -16,7 +39,6 @@ std::string DeployProgress::look(const api::StackDetails& stack) {
   for (const api::Update& update : stack.updates) {
     const bool is_automatic = update.phase.starts_with("roll") && update.why;
     if (is_automatic && index_ != 0 && update.since > (version_ != 0 ? version_ : index_) &&
-        std::ranges::count(instances, update.service, &api::Instance::service) > 0 &&
         rollbacks_.emplace(update.service, *update.why).second) {
       news += fmt::format("rolling back service {}: {}\n", update.service, *update.why);
     }
@@ -36,8 +58,8 @@ std::string DeployProgress::look(const api::StackDetails& stack) {
     if (verdict.state == "up" || verdict.state == "stopped") continue;
     const bool has_failed = verdict.state == "failed";
     open_[instance.id] = has_failed ? status : verdict.why.value_or(status);
-    if (has_failed && (is_new || verdict.cause.value_or("") != "crash_loop"))
-      failures_.push_back(instance);
+    if (!has_failed || may_need_another_stack(instance, instances)) continue;
+    if (is_new || verdict.cause.value_or("") != "crash_loop") failures_.push_back(instance);
   }
   if (version_ != 0 && stack.requested_version > version_) later_version_ = stack.requested_version;
   const bool is_undone = later_version_ != 0 || (open_.empty() && !rollbacks_.empty());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -8,6 +9,12 @@
 #include "containers/model/api/stacks.h"
 
 namespace app {
+
+/// Selects instances by their ID.
+using InstanceFilter = std::function<bool(const std::string& id)>;
+
+/// Keeps the selected instances, with their stopping containers, volumes and updates.
+void select_instances(api::StackDetails& stack, const InstanceFilter& is_selected);
 
 /// Follows the verdicts of instances after a change, such as a deploy or a drain. Pure.
 class DeployProgress {

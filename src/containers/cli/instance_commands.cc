@@ -125,7 +125,27 @@ CommandSpec instance_ls_command() {
           .run = calls(kContainerApi, list_instances)};
 }
 
+std::string instance_text(const Reply<api::Instance>& instance) {
+  return admin_table(instance.json);
+}
+
+CommandSpec instance_inspect_command() {
+  return {.path = "instance inspect",
+          .summary = "Show an instance's node, container, exits and verdict",
+          .arguments = {"ID"},
+          .flags = api_flags(),
+          .examples = "  # Show one instance\n  clouduler instance inspect shop.db.1\n",
+          .run = shows_member(kContainerApi, "/v1/instances", instance_text)};
+}
+
 }  // namespace
+
+ApiJson with_short_verdicts(ApiJson rows) {
+  for (ApiJson& row : rows) {
+    if (row.contains("verdict")) row["verdict"] = ApiJson(row["verdict"]["state"]);
+  }
+  return rows;
+}
 
 std::string instance_table(api::InstanceList list) {
   ApiJson rows = ApiJson::array();
@@ -150,7 +170,7 @@ std::string instance_table(api::InstanceList list) {
 }
 
 std::vector<CommandSpec> instance_commands() {
-  return {instance_ls_command(), move_command()};
+  return {instance_ls_command(), instance_inspect_command(), move_command()};
 }
 
 }  // namespace app

@@ -32,7 +32,9 @@ CommandSpec node_ls_command() {
 
 AdminTask inspect_node(AdminCall& call) {
   CO_TRY(const auto node, co_await call.client.get<api::Node>(node_target(call.arguments.at(0))));
-  co_return call.show(node, admin_table(node.json));
+  ApiJson shown = node.json;
+  if (shown.contains("instances")) shown["instances"] = with_short_verdicts(shown["instances"]);
+  co_return call.show(node, admin_table(shown));
 }
 
 CommandSpec node_inspect_command() {

@@ -318,6 +318,22 @@ CommandSpec ps_command() {
           .run = calls(kContainerApi, list_stack_instances)};
 }
 
+std::string stack_text(const Reply<api::WholeStack>& stack) {
+  return admin_table(core::json_of<api::StackSummary>(stack.summary)) + "\n" +
+         table_of(with_short_verdicts(stack.json["services"]),
+                  {"name", "image", "mode", "replicas", "verdict"}) +
+         "\n" + instance_table(stack.details.runs);
+}
+
+CommandSpec stack_inspect_command() {
+  return {.path = "stack inspect",
+          .summary = "Show a stack's version, verdict, services and instances",
+          .arguments = {"NAME"},
+          .flags = api_flags(),
+          .examples = "  # Show the stack named shop\n  clouduler stack inspect shop\n",
+          .run = shows_member(kContainerApi, "/v1/stacks", stack_text)};
+}
+
 AdminTask remove_stack(AdminCall& call) {
   CO_TRY(const WaitOptions options, wait_options(call.flags));
   const std::string& name = call.arguments.at(0);
@@ -389,7 +405,8 @@ std::string stack_table(const Reply<api::StackList>& list) {
 }
 
 std::vector<CommandSpec> stack_commands() {
-  return {deploy_command(), stack_ls_command(), ps_command(), stack_rm_command()};
+  return {deploy_command(), stack_ls_command(), ps_command(), stack_inspect_command(),
+          stack_rm_command()};
 }
 
 }  // namespace app

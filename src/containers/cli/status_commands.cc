@@ -82,11 +82,16 @@ AdminTask show_service_instances(AdminCall& call) {
                          fmt::format("there is no service '{}'; see `clouduler service ls`", id));
   }
   const InstanceFilter is_selected = instances_of_service(id);
-  api::InstanceList& list = stack.details.runs;
-  std::erase_if(list.instances, [&](const auto& one) { return !is_selected(one.id); });
-  std::erase_if(list.leaving, [&](const auto& one) { return !is_selected(one.id); });
-  std::erase_if(list.volumes, [&](const auto& one) { return !is_selected(one.instance); });
-  co_return call.show(core::json_of(list), instance_table(list));
+  select_instances(stack.details, is_selected);
+  ApiJson rows;  // As the node has sent them, whatever its release.
+  for (const auto& [list, key] :
+       {std::pair("instances", "id"), {"leaving", "id"}, {"volumes", "instance"}}) {
+    rows[list] = ApiJson::array();
+    for (const ApiJson& row : stack.json[list]) {
+      if (is_selected(row.value(key, ""))) rows[list].push_back(row);
+    }
+  }
+  co_return call.show(rows, instance_table(stack.details.runs));
 }
 
 }  // namespace

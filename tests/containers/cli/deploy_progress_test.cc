@@ -77,8 +77,20 @@ TEST(DeployProgressTest, OnlyALaterRollbackOfAnAwaitedServiceFailsTheWait) {
   EXPECT_EQ(end_after(before, stack), End::failed);
   EXPECT_EQ(end_after(after, stack), End::up);
   stack.updates[0].service = "db";
+  DeployProgress whole_stack(since - 1);  // The rollback has left `db` without instances.
+  EXPECT_EQ(end_after(whole_stack, stack), End::failed);
+  select_instances(stack, [](const std::string& id) { return id == "shop.web.1"; });
   DeployProgress other(since - 1);
   EXPECT_EQ(end_after(other, stack), End::up);
+}
+
+TEST(DeployProgressTest, AnInstanceMayBeUnhealthyWhileAnAwaitedOneOfAnotherStackStarts) {
+  DeployProgress progress;
+  auto drained = judged({instance_in("shop.web.1", "unhealthy")});
+  drained.runs.instances.push_back(judged({instance_in("db.pg.1", "starting")}).runs.instances[0]);
+  EXPECT_EQ(end_after(progress, drained), End::open);
+  drained.runs.instances[1] = judged({instance_in("db.pg.1", "running")}).runs.instances[0];
+  EXPECT_EQ(end_after(progress, drained), End::failed);
 }
 
 TEST(DeployProgressTest, AnEarlierCrashLoopFailsTheWaitOnlyAtItsNextExit) {

@@ -44,6 +44,7 @@ TEST(SuggestionsTest, ACommonVerbSuggestsNoParticularGroup) {
 
 TEST(SuggestionsTest, AMisspelledOrShortenedWordSuggestsTheNearestOne) {
   EXPECT_EQ(suggested("stak"), "stack");
+  EXPECT_EQ(suggested("stauts"), "status");
   EXPECT_EQ(suggested("stack depoly"), "stack deploy");
   EXPECT_EQ(suggested("depoly"), "stack deploy");
   EXPECT_EQ(suggested("stream tial"), "stream tail");
@@ -59,7 +60,7 @@ TEST(SuggestionsTest, WordsOfOtherToolsAreTranslated) {
   EXPECT_EQ(suggested("consumer-groups"), "group");
   EXPECT_EQ(suggested("topic list"), "topic ls");
   EXPECT_EQ(suggested("secret delete"), "secret rm");
-  EXPECT_EQ(suggested("stack status"), "stack ps");
+  EXPECT_EQ(suggested("stack status"), "stack inspect");
   EXPECT_EQ(suggested("volume describe"), "volume inspect");
   EXPECT_EQ(suggested("drive describe"), "drive ls");
 }
@@ -89,6 +90,12 @@ TEST(SuggestionsTest, AnUnknownFlagSuggestsAVisibleFlagOfItsCommand) {
   EXPECT_EQ(suggested("stack ls -z"), "");
   EXPECT_EQ(suggested("stack --json ls"), "");
   EXPECT_EQ(suggest_flag({hidden({"phase-file", "FILE", "", ""})}, "--phase-fil"), "");
+}
+
+TEST(SuggestionsTest, AFlagBeforeItsCommandGetsAHint) {
+  for (const char* line : {"--api http://a:8420 status", "--json status", "stack --json ls"}) {
+    EXPECT_NE(parse(line).output.find("(put flags after the command)"), std::string::npos) << line;
+  }
 }
 
 TEST(AliasTest, AnAliasSelectsItsCommandWithTheSameArgumentsAndFlags) {

@@ -16,7 +16,6 @@ VERBS = {"ls": {"list"}, "rm": {"delete", "remove", "revoke"}, "inspect": {"desc
 NO_ALIAS = {
     "admin cluster", "admin stream",  # `admin ls` and `admin rm` act on nodes.
     "registry logout",  # It has a default target.
-    "stack stats", "instance health", "volume backup-status",  # They show one aspect.
     "drive ls", "settings get",  # They show all items, and have `ls`.
 }
 
