@@ -9,8 +9,9 @@
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
 #include "base/cli/printable.h"
+#include "base/drivers/problem_report.h"
 #include "containers/model/api/status.h"
-#include "streams/protocol/admin/status.h"
+#include "streams/cli/admin/cluster_status.h"
 
 namespace app {
 namespace {
@@ -53,9 +54,10 @@ std::string stacks_text(std::vector<api::StackOverview> stacks) {
   ApiJson rows = ApiJson::array();
   for (const api::StackOverview& stack : stacks) {
     if (rows.size() == kMaxStatusStacks) break;
+    const std::string up = stack.verdict.state == "unknown" ? "?" : std::to_string(stack.up);
     rows.push_back({{"stack", stack.name},
                     {"state", stack.verdict.state.text},
-                    {"up", fmt::format("{}/{}", stack.up, stack.instance_count)}});
+                    {"up", fmt::format("{}/{}", up, stack.instance_count)}});
   }
   const std::size_t rest = stacks.size() - rows.size();
   return "\n" + admin_table(rows) +
@@ -75,47 +77,55 @@ std::string status_text(const Reply<admin::Status>& status) {
                      problems_text(status.condition));
 }
 
-/// `unreached` gets the error instead of stderr if no node responds.
 template <class Status>
-AdminTask show_status(AdminCall& call, const char* target, std::string& unreached) {
-  const auto status = co_await call.client.get<Status>(target);
-  if (status) {
-    const bool is_shown = call.show(*status, status_text(*status)) == kDone;
-    co_return is_shown ? monitoring_status(status->condition) : kStatusUnknown;
+int show_status(const AdminCall& call, const Reply<Status>& status) {
+  const bool is_shown = call.show(status, status_text(status)) == kDone;
+  return is_shown ? monitoring_status(status.condition) : kStatusUnknown;
+}
+
+/// `earlier` is the text of the other service's error, if that was tried first.
+int show_no_status(const AdminCall& call, const core::Error& error,
+                   const std::string& earlier = "") {
+  constexpr cluster::ProblemKind kNoStatus{
+      "no-status", cluster::Severity::unknown,
+      "check that the node runs, and check the URL and the access token"};
+  std::string text = earlier + error.context;
+  if (error.status == 404) {
+    text =
+        "the server has no status: use --api for a container node and --admin-endpoint for the "
+        "admin listener of a stream node, of release 0.5 or later";
   }
-  std::string text = status.error().context;
-  if (status.error().status == 404) text += "; the node must run release 0.5 or later";
-  if (call.client.has_reached_node()) co_return complain(call.command, text, kStatusUnknown);
-  unreached += (unreached.empty() ? "" : "; ") + text;
-  co_return kStatusUnknown;
+  const cluster::Problems problems{make_problem(kNoStatus, "", text)};
+  (void)call.show(core::json_of(drivers::condition_of(problems)), "");
+  return complain(call.command, text, kStatusUnknown);
+}
+
+/// `url_flag` names the flag that the user has set. If it is empty, both defaults are tried.
+AdminTask fetch_status(AdminCall& call, std::string url_flag) {
+  Endpoints stream_nodes = call.nodes;
+  std::string earlier;
+  if (url_flag != "admin-endpoint") {
+    const auto status = co_await call.client.get<api::Status>("/v1/status");
+    if (status) co_return show_status(call, *status);
+    if (!url_flag.empty() || call.client.has_reached_node()) {
+      co_return show_no_status(call, status.error());
+    }
+    earlier = status.error().context + "; ";
+    CO_TRY(stream_nodes.urls, call.flags.http_urls("admin-endpoint"));
+  }
+  const auto status =
+      co_await stream_cluster_status(call.executor, stream_nodes, cluster::Severity::notice);
+  if (!status) co_return show_no_status(call, status.error(), earlier);
+  const Reply<admin::Status> reply{*status, core::json_of(*status)};
+  co_return show_status(call, reply);
 }
 
 int run_status(const Invocation& invocation) {
   const auto given = invocation.flags.either("api", "admin-endpoint");
   if (!given) return complain(invocation.command, given.error());
-  // Read once, because the access token may come from stdin.
-  auto options =
-      admin_options(invocation, *given == "admin-endpoint" ? kStreamAdmin : kContainerApi);
-  std::string unreached;
-  int status = kStatusUnknown;
-  if (*given != "admin-endpoint") {
-    status = run_admin(invocation, options, [&unreached](AdminCall& call) {
-      return show_status<api::Status>(call, "/v1/status", unreached);
-    });
-    if (unreached.empty()) return status;
-  }
-  if (given->empty()) {
-    options->api = kStreamAdmin;
-    options->nodes.urls = invocation.flags.http_urls("admin-endpoint").value();  // The default.
-  }
-  if (*given != "api") {
-    const std::size_t earlier = unreached.size();
-    status = run_admin(invocation, options, [&unreached](AdminCall& call) {
-      return show_status<admin::Status>(call, "/admin/status", unreached);
-    });
-    if (unreached.size() == earlier) return status;
-  }
-  return complain(invocation.command, unreached, kStatusUnknown);
+  const AdminApi& api = *given == "admin-endpoint" ? kStreamAdmin : kContainerApi;
+  return run_admin(invocation, admin_options(invocation, api),
+                   [&given](AdminCall& call) { return fetch_status(call, std::string(*given)); });
 }
 
 }  // namespace
@@ -135,7 +145,8 @@ CommandSpec status_command() {
       .details =
           "The exit status is 0 if nothing is wrong or there are only notices, 1 for a warning, "
           "2 for a critical problem, and 3 if the state is unknown or no node responds. Without "
-          "a URL, the command tries this machine's container node and then its stream node."};
+          "a URL, the command tries this machine's container node and then its stream node. "
+          "For a stream cluster, list all nodes in --admin-endpoint, separated by commas."};
 }
 
 }  // namespace app

@@ -140,7 +140,7 @@ struct NodeChange {
   std::optional<Role> role{};
 };
 
-/// What becomes of the instances of a node that is drained or removed.
+/// The forecast for the instances of a node that is drained or removed.
 struct DrainForecast {
   Added<Strings> moving{};
   Added<Strings> stranded{};

@@ -8,7 +8,7 @@
 
 namespace container {
 
-/// What is wrong with a run. The caller leaves out the symptoms that it tolerates: a rolling update
+/// The signs that a run has failed. The caller leaves out those that it tolerates: a rolling update
 /// counts the first exit, and a verdict only a final exit or a crash loop.
 struct Symptoms {
   bool has_exited = false;

@@ -24,7 +24,7 @@ class InstanceJudge {
              core::Time now);
 
  private:
-  /// What has been observed of one placement of an instance.
+  /// The observations of one placement of an instance.
   struct History {
     std::uint64_t epoch = 0;
     std::string last_exit{};  // Identifies the latest report of an exit.

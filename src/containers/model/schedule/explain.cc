@@ -136,6 +136,20 @@ std::string explain_data_apart(const Board& board, const Unit& unit) {
       volume_move_text(apart->volume, board.state().nodes.at(apart->needed_on).name));
 }
 
+/// The remedy if a node would suit but for being paused or drained; otherwise empty.
+std::string explain_inactive_node(const Board& board, const Need& need) {
+  for (Seat seat : board.seats()) {
+    if (seat.row->availability == Availability::active) continue;
+    NodeRow active = *seat.row;
+    active.availability = Availability::active;
+    seat.row = &active;
+    if (fits(lasting_filters(), need, seat) && fits(present_filters(), need, seat)) {
+      return fmt::format("; node {0} fits after `clouduler node activate {0}`", active.name);
+    }
+  }
+  return "";
+}
+
 Explanation explain_full_network(const State& state, const std::string& network) {
   for (const auto& [run, row] : state.leaving) {
     if (!row.addresses.contains(network) || !find_node(state, row.node)->is_reachable) continue;
@@ -200,6 +214,7 @@ Explanation explain(const Board& board, const InstanceKey& instance) {
   const std::string others = member_names(board, unit.waiting, instance);
   std::string remedy = explain_absent_volume(state, instance);
   if (remedy.empty()) remedy = explain_scattered_volumes(state, instance);
+  if (remedy.empty()) remedy = explain_inactive_node(board, need);
   return {.text = fmt::format("no node fits{}{}: {}{}",
                               others.empty() ? "" : " this instance together with ", others,
                               failures.text(), remedy),

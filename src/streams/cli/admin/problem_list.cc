@@ -2,78 +2,37 @@
 
 #include <fmt/format.h>
 
-#include <chrono>
-#include <set>
-#include <span>
-#include <utility>
-
 #include "base/cli/client/admin_call.h"
-#include "base/cli/client/client_loop.h"
+#include "base/cli/client/client_flags.h"
 #include "base/http/problem_list.h"
-#include "base/ports/concurrency.h"
+#include "streams/cli/admin/cluster_status.h"
 #include "streams/cli/stream_commands.h"
 #include "streams/model/health/problem_kinds.h"
-#include "streams/protocol/admin/status.h"
 
 namespace app {
 namespace {
 
-constexpr std::chrono::seconds kStatusTimeout(5);
 constexpr std::size_t kMaxListedTextBytes = 300;
 
-struct CollectedStatus {
-  cluster::Problems problems;
-  std::set<std::uint64_t> up;
-  std::set<std::uint64_t> responded;
-  core::Error error{core::Errc::unavailable, "no response within 5 seconds"};
-};
-
-ports::Task<void> collect_status(AdminCall& call, HttpUrl url, CollectedStatus& all) {
-  Endpoints node = call.nodes;
-  node.urls.assign(1, url);
-  AdminClient client(http_channel(call.executor, std::move(node)), kStreamAdmin.name);
-  const auto ended = co_await ports::first_of(client.get<admin::Status>("/admin/status"),
-                                              pause_for(kStatusTimeout));
-  const auto* reply = std::get_if<0>(&ended);
-  if (reply != nullptr && !*reply && all.error.status == 0) all.error = reply->error();
-  if (reply == nullptr || !*reply) co_return;
-  const admin::Status& status = **reply;
-  all.responded.insert(status.node);
-  for (const admin::NodeOverview& other : status.nodes) {
-    if (other.state == "up" || other.state == "draining") all.up.insert(other.id);
-  }
-  for (const http::Problem& one : status.condition.problems) {
-    all.problems.push_back({.kind = one.kind,
-                            .subject = one.subject,
-                            .severity = cluster::severity_named(one.severity.text),
-                            .text = one.text,
-                            .remedy = one.remedy});
-  }
-}
-
-ports::Task<void> collect_statuses(AdminCall& call, std::span<const HttpUrl> urls,
-                                   CollectedStatus& all) {
-  if (urls.empty()) co_return;
-  co_await ports::both_of(collect_status(call, urls.front(), all),
-                          collect_statuses(call, urls.subspan(1), all));
-}
-
 AdminTask report_problems(AdminCall& call) {
-  CollectedStatus all;
-  co_await collect_statuses(call, call.nodes.urls, all);
-  for (const std::uint64_t id : all.up) {
-    if (all.responded.contains(id)) continue;
-    all.problems.push_back(
-        make_problem(stream::problem::kNoResponse, std::to_string(id),
-                     fmt::format("node {} did not return the problems that only it can see", id)));
-  }
-  if (all.responded.empty()) {
-    all.problems.push_back(make_problem(stream::problem::kClusterUnreachable, "",
-                                        "no stream node returned a status: " + all.error.context));
+  const auto status =
+      co_await stream_cluster_status(call.executor, call.nodes, cluster::Severity::unknown);
+  cluster::Problems problems;
+  if (status) {
+    for (const http::Problem& one : status->condition.problems) {
+      problems.push_back({.kind = one.kind,
+                          .subject = one.subject,
+                          .severity = cluster::severity_named(one.severity.text),
+                          .text = one.text,
+                          .remedy = one.remedy});
+    }
+  } else {
+    add(problems, stream::problem::kClusterUnreachable, "",
+        "no stream node returned a status: " + status.error().context);
     // A node that refuses this request may well serve its clients.
-    if (all.error.status != 0) all.problems.back().severity = cluster::Severity::unknown;
+    if (status.error().status != 0) problems.back().severity = cluster::Severity::unknown;
   }
-  co_return finish(call.command, print(problem_list_line(merge_problems(all.problems, {}, 0))));
+  co_return finish(call.command, print(problem_list_line(problems)));
 }
 
 }  // namespace
@@ -97,7 +56,7 @@ std::string problem_list_line(const cluster::Problems& problems) {
         .kind = "more-problems",
         .severity = name_of(problems[kept - 1].severity),
         .text = fmt::format("{} more problems are not listed", problems.size() - kept + 1),
-        .remedy = std::string("run `clouduler status` for each stream node")};
+        .remedy = std::string("run `clouduler status` with the --admin-endpoint of every node")};
   }
 }
 

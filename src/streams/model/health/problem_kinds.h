@@ -51,7 +51,7 @@ inline constexpr Kind kStreamsCorrupt{"streams-corrupt", critical,
 inline constexpr Kind kRecordsLost{"records-lost", notice,
   "run `clouduler admin cluster` for the whole list; trim a stream to remove it from the list"};
 inline constexpr Kind kNoBackup{"no-backup", notice,
-  "run `clouduler admin backup --every 24h`"};
+  "run `clouduler admin backup --to REPOSITORY --every 24h`"};
 inline constexpr Kind kBackupOverdue{"backup-overdue", warning,
   "check the job that runs `clouduler admin backup`"};
 inline constexpr Kind kBackupFailing{"backup-failing", warning,
@@ -71,7 +71,7 @@ inline constexpr Kind kTimeoutsDiffer{"timeouts-differ", warning,
 inline constexpr Kind kDrainPaused{"drain-paused", warning,
   "remove that cause, and the drain of node {} continues"};
 inline constexpr Kind kNoResponse{"no-response", unknown,
-  "check that the admin listener of node {} is reachable"};
+  "check that --admin-endpoint lists the admin listener of node {}, and that it is reachable"};
 inline constexpr Kind kClusterUnreachable{"cluster-unreachable", critical,
   "check that the stream nodes run, and that their admin listeners are reachable"};
 // clang-format on

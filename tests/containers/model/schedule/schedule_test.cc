@@ -360,7 +360,9 @@ TEST(ScheduleTest, AGlobalServiceRunsOnEachNodeAndOnlyThere) {
   EXPECT_EQ(node_of(world, "ops.agent.1"), 1u);
   EXPECT_EQ(node_of(world, "ops.agent.2"), 0u);
   EXPECT_EQ(node_of(world, "ops.agent.3"), 3u);
-  EXPECT_EQ(why(world, "ops.agent.2"), "no node fits: paused or drained (1 node)");
+  EXPECT_EQ(
+      why(world, "ops.agent.2"),
+      "no node fits: paused or drained (1 node); node b fits after `clouduler node activate b`");
 }
 
 /// Whatever has happened before: all that is planned applies, and then there is nothing left to do.

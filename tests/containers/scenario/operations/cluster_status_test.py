@@ -1,5 +1,6 @@
 """`clouduler status` and the verdicts of stacks, on three Docker hosts."""
 import json
+import re
 import socket
 import subprocess
 
@@ -62,6 +63,13 @@ def test_no_response_is_unknown():
         for flag in "--api", "--admin-endpoint":
             done = subprocess.run([BINARY, "status", flag, url], capture_output=True, text=True, check=False)
             assert (done.returncode, done.stdout) == (UNKNOWN, "") and url.removeprefix("http://") in done.stderr
+            done = subprocess.run([BINARY, "status", flag, url, "--json"], capture_output=True, text=True, check=False)
+            assert (done.returncode, json.loads(done.stdout)["state"]) == (UNKNOWN, "unknown")
+
+
+def test_the_url_of_the_other_service_names_the_right_flag(cluster):
+    done = subprocess.run([BINARY, "status", "--admin-endpoint", cluster.first.url], capture_output=True, text=True, check=False)
+    assert done.returncode == UNKNOWN and "--api for a container node" in done.stderr
 
 
 def test_a_crash_loop_is_a_problem_on_every_node_until_it_is_fixed(cluster):
@@ -72,6 +80,9 @@ def test_a_crash_loop_is_a_problem_on_every_node_until_it_is_fixed(cluster):
     assert done.returncode == CRITICAL and "remedy: see `clouduler service ps shop.db`" in done.stdout
     assert ["shop", "failed", "1/2"] in [line.split() for line in done.stdout.splitlines()]
     assert run_cli(cluster, "stack", "ls").splitlines()[1].split()[-1] == "failed"
+    assert re.search(r"^db .* failed$", run_cli(cluster, "stack", "inspect", "shop"), re.MULTILINE)
+    assert re.search(r"^verdict.state +up$", run_cli(cluster, "instance", "inspect", "shop.web.1"), re.MULTILINE)
+    assert '"state"' not in "".join(run_cli(cluster, "node", "inspect", name) for name in cluster.nodes)
     assert {one["name"]: one["verdict"]["state"] for one in cluster.first.get("/v1/stacks/shop")["services"]} == {
         "db": "failed", "web": "up"}
     assert ('clouduler_container_problem{kind="service-failed",subject="shop.db",severity="critical"} 1'
@@ -120,6 +131,8 @@ def test_a_dead_node_and_a_lost_quorum_are_reported_until_they_are_repaired(clus
     shown = json.loads(done.stdout)
     assert (done.returncode, shown["quorum"]) == (CRITICAL, False)
     assert {one["state"] for one in shown["nodes"]} == {one["verdict"]["state"] for one in shown["stacks"]} == {"unknown"}
+    assert "quorum-at-risk" not in problems(a)
+    assert ["site", "unknown", "?/1"] in [line.split() for line in status(a).stdout.splitlines()]
 
     b.power_on()
     c.power_on()

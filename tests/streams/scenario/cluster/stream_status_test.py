@@ -27,6 +27,11 @@ def reported(*urls):
     return {(one["kind"], one.get("subject")) for one in json.loads(line)["problems"] if one["severity"] != "notice"}
 
 
+def shown(*urls):
+    done = subprocess.run([BINARY, "status", "--json", "--admin-endpoint", ",".join(urls)], env=CLI_ENV, capture_output=True, check=False)
+    return done.returncode, {one["id"] for one in json.loads(done.stdout)["problems"]}
+
+
 def test_a_fresh_node_is_ok_and_lacks_only_a_backup(node):
     found = status(node)
     assert (found["state"], [one["id"] for one in found["problems"]]) == ("ok", ["no-backup"])
@@ -41,6 +46,10 @@ def test_failures_of_a_node_and_of_the_stores_are_problems_until_their_repair(cl
     urls = [node.admin_url for node in (first, second, third)]
     assert [status(node)["state"] for node in (first, second, third)] == ["ok"] * 3
 
+    assert shown(*urls) == (0, {"no-backup"})
+    assert shown(*urls[:2]) == (0, {"no-backup", "no-response:3"})
+    assert shown(f"http://127.0.0.1:{free_port()}", *urls[:2]) == (3, {"no-backup", "no-response:3"})
+
     third.pause()
     wait_for("the failover", lambda: problems(first) == {"node-down:3"})
     assert [one["state"] for one in status(first)["nodes"]] == ["up", "up", "fenced"]
@@ -53,6 +62,7 @@ def test_failures_of_a_node_and_of_the_stores_are_problems_until_their_repair(cl
     cluster.server.stop()
     wait_for("the metadata store", lambda: problems(first) >= {"metadata-failing:1", "view-stale:1"})
     assert (status(first)["state"], status(first)["nodes"][1]["state"]) == ("critical", "unknown")
+    wait_for("the other node's problem", lambda: "metadata-failing:2" in shown(*urls)[1])
     cluster.server.start()
     wait_for("the metadata store's return", lambda: not reported(*urls))
 
@@ -68,7 +78,7 @@ def test_a_cluster_that_does_not_respond_is_reported_with_exit_status_0():
     assert reported(f"http://127.0.0.1:{free_port()}") == {("cluster-unreachable", None)}
 
 
-def test_a_scheduled_backup_prunes_and_outlasts_a_failure(node, tmp_path):
+def test_a_scheduled_backup_prunes_and_outlasts_a_failure(node, cluster, tmp_path):
     def kinds():
         return [one["kind"] for one in json.loads(report.read_text())["problems"]]
 
@@ -76,6 +86,8 @@ def test_a_scheduled_backup_prunes_and_outlasts_a_failure(node, tmp_path):
         return admin("backups", "--admin-endpoint", node.admin_url)["completed"]
 
     repository, report = tmp_path / "backup", tmp_path / "problems.json"
+    other, = cluster.grow(1)
+    foreign = {admin("backup", "--admin-endpoint", other.admin_url, "--to", repository)["id"] for _ in range(2)}
     assert create(node, "a", data="text") == 201
     with subprocess.Popen([BINARY, "admin", "backup", "--admin-endpoint", node.admin_url, "--to", repository, "--timeout=1s",
                            "--every=1s", "--prune-older-than=1ms", "--problems-file", report], env=CLI_ENV) as schedule:
@@ -89,7 +101,15 @@ def test_a_scheduled_backup_prunes_and_outlasts_a_failure(node, tmp_path):
         finally:
             schedule.terminate()
     assert schedule.returncode == 0
-    assert len(admin("backups", "--from", repository)["backups"]) in (1, 2)  # The last prune may have been interrupted.
+    kept = {one["id"] for one in admin("backups", "--from", repository)["backups"]}
+    assert foreign < kept and len(kept - foreign) in (1, 2)  # The last prune may have been interrupted.
+
+
+def test_a_refused_first_backup_is_in_the_problems_file(node, tmp_path):
+    (tmp_path / "file").touch()
+    run("admin", "backup", "--admin-endpoint", node.admin_url, "--to", "ftp://host/path", "--every=1h", "--problems-file", tmp_path / "file",
+        status=2)
+    assert "backup-failing" in (tmp_path / "file").read_text()
 
 
 def test_a_schedule_with_invalid_flags_ends_at_once(tmp_path):

@@ -121,6 +121,10 @@ void HealthModule::refresh() {
     append(found, local_);
     append(found, survival_.problems());
   }
+  // The stale view may show a margin that is already gone.
+  std::erase_if(found, [&moment](const cluster::Problem& one) {
+    return !moment.status.has_quorum && one.kind == problem::kQuorumAtRisk.name;
+  });
   problems_ = merge_problems(std::move(found), problems_, moment.wall_ms);
   use_recorded_starts(moment.view->notifications, problems_);
 }

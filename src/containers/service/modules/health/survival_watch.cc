@@ -77,9 +77,11 @@ cluster::Problems SurvivalWatch::problems() const {
     if (forecast.survival.losses.empty() || !view->stacks.contains(stack)) continue;
     const container::Loss& loss = forecast.survival.losses.front();
     if (loss.node.empty()) continue;  // It cannot run now, which is a problem of its services.
+    // The scheduler's reason describes the cluster after the loss.
+    const char* when = loss.cause == container::Loss::Cause::placement ? "after that loss " : "";
     add(found, container::problem::kStackAtRisk, stack,
-        fmt::format("stack {} would not survive the loss of node {}, because {}", stack, loss.node,
-                    loss.reason))
+        fmt::format("stack {} would not survive the loss of node {}, because {}{}", stack,
+                    loss.node, when, loss.reason))
         .remedy = loss.remedy;
   }
   return found;

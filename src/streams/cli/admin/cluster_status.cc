@@ -1,0 +1,89 @@
+#include "streams/cli/admin/cluster_status.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <set>
+#include <span>
+#include <utility>
+
+#include "base/cli/client/client_loop.h"
+#include "base/drivers/problem_report.h"
+#include "base/ports/concurrency.h"
+#include "streams/model/health/problem_kinds.h"
+
+namespace app {
+namespace {
+
+constexpr std::chrono::seconds kStatusTimeout(5);
+
+using NodeStatus = core::Result<admin::Status>;
+
+ports::Task<void> ask_for_status(ports::asio::any_io_executor executor, Endpoints nodes,
+                                 std::size_t index, std::span<NodeStatus> statuses) {
+  nodes.urls.assign(1, HttpUrl(nodes.urls[index]));
+  AdminClient client(http_channel(std::move(executor), std::move(nodes)), kStreamAdmin.name);
+  const auto ended = co_await ports::first_of(client.get<admin::Status>("/admin/status"),
+                                              pause_for(kStatusTimeout));
+  if (const auto* reply = std::get_if<0>(&ended)) statuses[index] = *reply;
+}
+
+ports::Task<void> ask_for_statuses(ports::asio::any_io_executor executor, const Endpoints& nodes,
+                                   std::size_t from, std::span<NodeStatus> statuses) {
+  if (from == statuses.size()) co_return;
+  co_await ports::both_of(ask_for_status(executor, nodes, from, statuses),
+                          ask_for_statuses(executor, nodes, from + 1, statuses));
+}
+
+/// Keeps the most severe problem of each ID, and puts the most severe first.
+http::Condition merged_condition(std::vector<http::Problem> problems) {
+  std::ranges::stable_sort(problems, std::greater<>(), [](const http::Problem& one) {
+    return cluster::severity_named(one.severity.text);
+  });
+  std::set<std::string> listed;
+  std::erase_if(problems, [&](const http::Problem& one) { return !listed.insert(one.id).second; });
+  const bool is_ok = problems.empty() || problems.front().severity == "notice";
+  return {.state = is_ok ? "ok" : problems.front().severity.text, .problems = std::move(problems)};
+}
+
+NodeStatus merge_statuses(std::vector<NodeStatus> statuses, cluster::Severity if_unlisted) {
+  // An error from a node explains more than a failed connection does.
+  NodeStatus merged = *std::ranges::max_element(statuses, {}, [](const NodeStatus& one) {
+    return one ? 2 : static_cast<int>(one.error().status != 0);
+  });
+  if (!merged) return merged;
+  const bool has_failure = std::erase_if(statuses, std::logical_not<>()) > 0;
+  std::vector<http::Problem> problems;
+  std::set<std::uint64_t> missing;
+  for (const NodeStatus& status : statuses) {
+    std::ranges::copy(status->condition.problems, std::back_inserter(problems));
+    for (const admin::NodeOverview& node : status->nodes) {
+      if (node.state == "up" || node.state == "draining") missing.insert(node.id);
+    }
+  }
+  for (const NodeStatus& status : statuses) missing.erase(status->node);
+  for (const std::uint64_t id : missing) {
+    cluster::Problem problem =
+        make_problem(stream::problem::kNoResponse, std::to_string(id),
+                     fmt::format("node {} {} the problems that only it can see", id,
+                                 has_failure ? "did not return" : "was not asked for"));
+    if (!has_failure) problem.severity = if_unlisted;
+    problems.push_back(drivers::problem_message(problem));
+  }
+  merged->condition = merged_condition(std::move(problems));
+  return merged;
+}
+
+}  // namespace
+
+ports::Task<NodeStatus> stream_cluster_status(ports::asio::any_io_executor executor,
+                                              Endpoints nodes, cluster::Severity if_unlisted) {
+  const NodeStatus timeout = core::fail(core::Errc::unavailable, "no response within 5 seconds");
+  std::vector<NodeStatus> statuses(nodes.urls.size(), timeout);
+  co_await ask_for_statuses(std::move(executor), nodes, 0, statuses);
+  co_return merge_statuses(std::move(statuses), if_unlisted);
+}
+
+}  // namespace app
