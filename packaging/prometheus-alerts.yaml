@@ -1,5 +1,5 @@
 # Prometheus alert rules for Clouduler. They expect the scrape jobs' names to begin with `clouduler`.
-# Every node reports the whole cluster's problems, so the rules combine the nodes of one job.
+# Several nodes can report the same problem, so the rules combine the nodes of one job.
 groups:
   - name: clouduler
     rules:

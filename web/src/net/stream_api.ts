@@ -383,6 +383,7 @@ export interface Status {
   state: "ok" | "unknown" | "warning" | "critical"
   problems: Problem[]
   cluster: string
+  identity: string
   node: number
   nodes: NodeOverview[]
 }

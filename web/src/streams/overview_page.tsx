@@ -23,6 +23,10 @@ export function OverviewPage({ status }: { status: Live<Condition> }) {
       <ul>{cluster.damage.map(line => <li>{line}</li>)}</ul>
     </Notice>}
     <Problems problems={problems} />
+    {cluster && cluster.nodes > 1 && <p class="hint">
+      Only a node itself sees its store failures and corrupt objects. To check all nodes, list them
+      in <code>clouduler status --admin-endpoint</code>.
+    </p>}
     <div class="sparks">
       <Spark title="Appends" values={rates.map(one => one.appends)} text={now ? `${numbers.format(now.appends)}/s` : "…"} />
       <Spark title="Bytes appended" values={rates.map(one => one.bytesIn)} text={now ? `${bytesText(now.bytesIn)}/s` : "…"} />

@@ -23,11 +23,23 @@ using NodeStatus = core::Result<admin::Status>;
 
 ports::Task<void> ask_for_status(ports::asio::any_io_executor executor, Endpoints nodes,
                                  std::size_t index, std::span<NodeStatus> statuses) {
-  nodes.urls.assign(1, HttpUrl(nodes.urls[index]));
+  const HttpUrl url = nodes.urls[index];
+  nodes.urls.assign(1, url);
   AdminClient client(http_channel(std::move(executor), std::move(nodes)), kStreamAdmin.name);
   const auto ended = co_await ports::first_of(client.get<admin::Status>("/admin/status"),
                                               pause_for(kStatusTimeout));
-  if (const auto* reply = std::get_if<0>(&ended)) statuses[index] = *reply;
+  const auto* reply = std::get_if<0>(&ended);
+  if (reply == nullptr) {
+    statuses[index] =
+        core::fail(core::Errc::unavailable, fmt::format("no response from {} within {} seconds",
+                                                        url.authority(), kStatusTimeout.count()));
+  } else if (!*reply && reply->error().status == 404) {
+    statuses[index] = core::fail(reply->error(), url.authority() +
+                                                     " is not a stream node's admin "
+                                                     "listener of release 0.5 or later");
+  } else {
+    statuses[index] = *reply;
+  }
 }
 
 ports::Task<void> ask_for_statuses(ports::asio::any_io_executor executor, const Endpoints& nodes,
@@ -54,7 +66,16 @@ NodeStatus merge_statuses(std::vector<NodeStatus> statuses, cluster::Severity if
     return one ? 2 : static_cast<int>(one.error().status != 0);
   });
   if (!merged) return merged;
-  const bool has_failure = std::erase_if(statuses, std::logical_not<>()) > 0;
+  std::string errors;
+  for (const NodeStatus& status : statuses) {
+    if (!status) errors += (errors.empty() ? ": " : "; ") + status.error().context;
+    if (!status || status->identity == merged->identity) continue;
+    return core::fail(
+        core::Errc::conflict,
+        fmt::format("--admin-endpoint lists nodes of two clusters, {} ({}) and {} ({})",
+                    merged->cluster, merged->identity, status->cluster, status->identity));
+  }
+  std::erase_if(statuses, std::logical_not<>());
   std::vector<http::Problem> problems;
   std::set<std::uint64_t> missing;
   for (const NodeStatus& status : statuses) {
@@ -67,9 +88,9 @@ NodeStatus merge_statuses(std::vector<NodeStatus> statuses, cluster::Severity if
   for (const std::uint64_t id : missing) {
     cluster::Problem problem =
         make_problem(stream::problem::kNoResponse, std::to_string(id),
-                     fmt::format("node {} {} the problems that only it can see", id,
-                                 has_failure ? "did not return" : "was not asked for"));
-    if (!has_failure) problem.severity = if_unlisted;
+                     fmt::format("node {} {} the problems that only it can see{}", id,
+                                 errors.empty() ? "was not asked for" : "did not return", errors));
+    if (errors.empty()) problem.severity = if_unlisted;
     problems.push_back(drivers::problem_message(problem));
   }
   merged->condition = merged_condition(std::move(problems));
@@ -80,8 +101,7 @@ NodeStatus merge_statuses(std::vector<NodeStatus> statuses, cluster::Severity if
 
 ports::Task<NodeStatus> stream_cluster_status(ports::asio::any_io_executor executor,
                                               Endpoints nodes, cluster::Severity if_unlisted) {
-  const NodeStatus timeout = core::fail(core::Errc::unavailable, "no response within 5 seconds");
-  std::vector<NodeStatus> statuses(nodes.urls.size(), timeout);
+  std::vector<NodeStatus> statuses(nodes.urls.size());
   co_await ask_for_statuses(std::move(executor), nodes, 0, statuses);
   co_return merge_statuses(std::move(statuses), if_unlisted);
 }

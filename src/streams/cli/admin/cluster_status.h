@@ -7,7 +7,8 @@
 namespace app {
 
 /// Asks all `nodes` at once, because some problems are visible on one node only. Returns the first
-/// status with the problems of all, or an error if there is none.
+/// status with the problems of all, or an error if there is none. conflict: they are of
+/// several clusters.
 ///
 /// A node that is up but has not responded is a problem with the severity `unknown`. If every URL
 /// has responded, then that node has no URL in `nodes`, and the severity is `if_unlisted`.

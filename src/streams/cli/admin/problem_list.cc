@@ -30,7 +30,9 @@ AdminTask report_problems(AdminCall& call) {
     add(problems, stream::problem::kClusterUnreachable, "",
         "no stream node returned a status: " + status.error().context);
     // A node that refuses this request may well serve its clients.
-    if (status.error().status != 0) problems.back().severity = cluster::Severity::unknown;
+    const bool has_response =
+        status.error().status != 0 || status.error().code == core::Errc::conflict;
+    if (has_response) problems.back().severity = cluster::Severity::unknown;
   }
   co_return finish(call.command, print(problem_list_line(problems)));
 }

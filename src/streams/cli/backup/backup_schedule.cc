@@ -57,16 +57,26 @@ core::Result<std::string> run_backup_step(std::vector<std::string> words) {
   return tl::unexpected(error);
 }
 
-core::Result<void> back_up_and_prune(const Flags& flags, const std::vector<FlagSpec>& specs) {
+/// `cluster` is the identity that the first backup has found, or empty before that.
+core::Result<void> back_up_and_prune(const Flags& flags, const std::vector<FlagSpec>& specs,
+                                     std::string& cluster) {
   std::vector<std::string> backup{"backup", "--json"};
   for (const FlagSpec& spec : specs) {
     if (!flags.is_typed(spec.name) || spec.name == "json") continue;
     backup.push_back("--" + spec.name + (spec.value.empty() ? "" : "=" + flags.text(spec.name)));
   }
   TRY(const std::string output, run_backup_step(backup));
-  if (!flags.is_set("prune-older-than")) return {};
   TRY(const auto written,
       core::read_response<ScheduledBackup>(core::json_or_null<nlohmann::ordered_json>(output)));
+  if (cluster.empty()) cluster = written.cluster;
+  if (cluster != written.cluster) {
+    const std::string text =
+        "the backup is of cluster " + written.cluster + " instead of " + cluster +
+        "; correct --admin-endpoint, or restart this command if the cluster was restored";
+    tell("{}\n", text);
+    return core::fail(core::Errc::conflict, text);
+  }
+  if (!flags.is_set("prune-older-than")) return {};
   // The prune would otherwise read --keep and --timeout from the environment.
   TRY_VOID(
       run_backup_step({"prune-backups", "--json", "--from=" + flags.text("to"), "--keep=1",
@@ -83,6 +93,10 @@ core::Result<void> write_backup_problems(const Flags& flags, const core::Result<
                                     "the scheduled backup failed: " + done.error().context));
   }
   const std::filesystem::path path = std::filesystem::path(".") / flags.text("problems-file");
+  std::error_code error;
+  if (!std::filesystem::is_directory(path.parent_path(), error)) {
+    return flags.refuse("problems-file", "must be in an existing directory");
+  }
   return adapters::replace_file(path.parent_path(), path.filename(), problem_list_line(problems));
 }
 
@@ -104,9 +118,10 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
     (void)std::signal(number, [](int /*number*/) { is_schedule_stopped() = true; });
   }
   core::Time retry = kFirstBackupRetry;
+  std::string cluster;
   for (bool is_first = true; !is_schedule_stopped(); is_first = false) {
     auto next = std::chrono::steady_clock::now() + interval;
-    const core::Result<void> done = back_up_and_prune(flags, specs);
+    const core::Result<void> done = back_up_and_prune(flags, specs, cluster);
     if (is_schedule_stopped()) break;
     TRY_VOID(write_backup_problems(flags, done));
     if (is_first && !done && done.error().code == core::Errc::invalid) return kUsage;

@@ -91,6 +91,7 @@ admin::Status NodeAdmin::status() {
   const stream::NodeEvidence seen = watch_.evidence();
   admin::Status status{.condition = {condition_of(watch_.problems())},
                        .cluster = options_.cluster_id,
+                       .identity = core::text_of(view->nodes.cluster.identity),
                        .node = raw(seen.self),
                        .nodes = {}};
   for (const auto& [id, row] : view->nodes.rows) {

@@ -18,7 +18,7 @@ inline constexpr Kind kNodeDown{"node-down", warning,
 inline constexpr Kind kNodeNotReady{"node-not-ready", warning,
   "wait until node {} has replayed its write-ahead log, and otherwise read its server log"};
 inline constexpr Kind kViewStale{"view-stale", unknown,
-  "restore the access of node {} to the metadata store, or ask another node"};
+  "restore the access of node {} to the database that --meta-url names"};
 inline constexpr Kind kTakeoverFailing{"takeover-failing", warning,
   "start node {} again, or make its write-ahead log readable for the other nodes"};
 inline constexpr Kind kTakeoverStuck{"takeover-stuck", critical,
@@ -28,9 +28,9 @@ inline constexpr Kind kMetadataFailing{"metadata-failing", critical,
 inline constexpr Kind kMetadataFull{"metadata-full", critical,
   "free space for the database that --meta-url names on node {}"};
 inline constexpr Kind kWalFailing{"wal-failing", critical,
-  "check the store that --wal names on node {}"};
+  "check the store that --wal, or else --storage, names on node {}"};
 inline constexpr Kind kWalFull{"wal-full", critical,
-  "free space in the store that --wal names on node {}"};
+  "free space in the store that --wal, or else --storage, names on node {}"};
 inline constexpr Kind kObjectStoreFailing{"object-store-failing", critical,
   "check the store that --storage names on node {}, and its credentials"};
 inline constexpr Kind kObjectStoreFull{"object-store-full", critical,
@@ -45,7 +45,7 @@ inline constexpr Kind kLogArchiveOff{"log-archive-off", notice,
   "upgrade all nodes, and run `clouduler admin finalize-upgrade`"};
 inline constexpr Kind kDataCorrupt{"data-corrupt", critical,
   "run `clouduler admin cluster` on node {} for the whole list, and restore objects with "
-  "`clouduler admin repair`"};
+  "`clouduler admin repair --from REPOSITORY`"};
 inline constexpr Kind kStreamsCorrupt{"streams-corrupt", critical,
   "read the server log of node {}, and run `clouduler fsck --online`"};
 inline constexpr Kind kRecordsLost{"records-lost", notice,
@@ -55,7 +55,7 @@ inline constexpr Kind kNoBackup{"no-backup", notice,
 inline constexpr Kind kBackupOverdue{"backup-overdue", warning,
   "check the job that runs `clouduler admin backup`"};
 inline constexpr Kind kBackupFailing{"backup-failing", warning,
-  "check the backup repository and its credentials; the backup is retried"};
+  "correct that cause; the log of `clouduler admin backup` has the details"};
 inline constexpr Kind kCertificateExpiring{"certificate-expiring", warning,
   "replace the files of --tls-cert and --tls-key on node {}, which reloads them"};
 inline constexpr Kind kCertificateExpired{"certificate-expired", critical,

@@ -19,10 +19,21 @@ ports::Task<void> ProblemWatch::run() {
   ports::Timers& timers = node_.engine()->timers();
   for (std::uint64_t pass = 0;; ++pass) {
     if (pass % kPassesPerLossList == 0) co_await refresh_losses();
-    (void)problems();
+    log_changes();
     if (!node_.is_leaving()) co_await retry_stores();
     co_await timers.sleep_until(timers.now() + kProblemWatchInterval);
   }
+}
+
+void ProblemWatch::log_changes() {
+  std::set<std::string> ended = std::exchange(logged_, {});
+  for (const cluster::Problem& problem : problems()) {
+    if (problem.severity == cluster::Severity::notice) continue;
+    logged_.insert(problem.id());
+    if (ended.erase(problem.id()) > 0) continue;
+    node_.engine()->log(fmt::format("a problem began: {}: {}", problem.id(), problem.text));
+  }
+  for (const std::string& id : ended) node_.engine()->log("a problem ended: " + id);
 }
 
 ports::Task<void> ProblemWatch::retry_stores() {

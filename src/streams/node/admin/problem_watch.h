@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,7 +21,8 @@ class ProblemWatch {
   explicit ProblemWatch(Node& node, CertificateEnd certificate_end = {})
       : node_(node), certificate_end_(std::move(certificate_end)) {}
 
-  /// Notes when problems begin, and calls the next two functions. Runs until it is cancelled.
+  /// Logs when problems begin and end, and calls the next two functions. Runs until it is
+  /// cancelled.
   ports::Task<void> run();
 
   /// Writes to the stores whose last write failed, so that a problem also ends on an idle node.
@@ -36,10 +38,13 @@ class ProblemWatch {
   const cluster::Problems& problems();
 
  private:
+  void log_changes();
+
   Node& node_;
   CertificateEnd certificate_end_;
   std::vector<std::string> losses_;
   cluster::Problems problems_;
+  std::set<std::string> logged_;  // The IDs of the problems whose beginning is in the log.
 };
 
 }  // namespace drivers

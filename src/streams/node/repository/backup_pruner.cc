@@ -190,6 +190,11 @@ Task<core::Result<PruneResult>> prune_backups(BackupRepository& repository, Prun
     CO_TRY(request.policy.dropped,
            stream::find_droppable_cluster(catalog, request.dropped_cluster));
   }
+  const std::string& only = request.policy.only_cluster;
+  const auto identity = [](const stream::BackupSummary& one) { return core::text_of(one.cluster); };
+  if (!only.empty() && std::ranges::count(catalog.backups, only, identity) == 0) {
+    co_return core::fail(Errc::not_found, "the repository has no backup of cluster " + only);
+  }
   PruneResult result;
   result.plan = stream::plan_prune(catalog, request.policy, request.now);
   result.kept = catalog.backups.size() - result.plan.expired.size();

@@ -22,7 +22,8 @@ struct NodeOverview {
 struct Status {
   core::Inline<http::Condition> condition;
   std::string cluster;
-  std::uint64_t node;  // The responding one.
+  std::string identity;  // Unlike the name in `cluster`, it is unique.
+  std::uint64_t node;    // The responding one.
   std::vector<NodeOverview> nodes;
 };
 

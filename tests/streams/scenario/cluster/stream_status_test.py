@@ -63,8 +63,10 @@ def test_failures_of_a_node_and_of_the_stores_are_problems_until_their_repair(cl
     wait_for("the metadata store", lambda: problems(first) >= {"metadata-failing:1", "view-stale:1"})
     assert (status(first)["state"], status(first)["nodes"][1]["state"]) == ("critical", "unknown")
     wait_for("the other node's problem", lambda: "metadata-failing:2" in shown(*urls)[1])
+    wait_for("the log line", lambda: "a problem began: metadata-failing:1" in first.output())
     cluster.server.start()
     wait_for("the metadata store's return", lambda: not reported(*urls))
+    wait_for("the log line", lambda: "a problem ended: metadata-failing:1" in first.output())
 
     s3.pause()
     assert create(first, "a") == 201 and append(first, "a", "text") in (200, 204)
@@ -103,6 +105,20 @@ def test_a_scheduled_backup_prunes_and_outlasts_a_failure(node, cluster, tmp_pat
     assert schedule.returncode == 0
     kept = {one["id"] for one in admin("backups", "--from", repository)["backups"]}
     assert foreign < kept and len(kept - foreign) in (1, 2)  # The last prune may have been interrupted.
+
+
+def test_the_nodes_of_two_clusters_are_not_taken_for_one(node, cluster, tmp_path):
+    other, = cluster.grow(1)
+    assert shown(node.admin_url, other.admin_url) == (3, {"no-status"})
+    report = tmp_path / "problems.json"
+    with subprocess.Popen([BINARY, "admin", "backup", "--admin-endpoint", f"{node.admin_url},{other.admin_url}", "--to", tmp_path / "backup",
+                           "--every=1s", "--problems-file", report], env=CLI_ENV) as schedule:
+        try:
+            wait_for("two backups", lambda: len(admin("backups", "--admin-endpoint", node.admin_url)["completed"]) >= 2)
+            node.kill9()
+            wait_for("the failure", lambda: "instead of" in report.read_text())
+        finally:
+            schedule.terminate()
 
 
 def test_a_refused_first_backup_is_in_the_problems_file(node, tmp_path):
