@@ -32,13 +32,17 @@ constexpr auto kForeignCommands = std::to_array<Translation>({
     {"consumer-groups", "group"}, {"console-producer", "produce"}, {"console-consumer", "consume"},
     {"acls", "token"}, {"brokers", "admin nodes"}, {"topic alter", "topic configure"},
     // Standard verbs that are no aliases, because the command does something else.
-    {"admin inspect", "admin stream"}, {"admin inspect", "admin cluster"},
+    {"admin inspect", "status"}, {"admin inspect", "admin stream"}, {"admin inspect", "admin cluster"},
     {"drive inspect", "drive ls"}, {"token inspect", "token ls"}, {"notify inspect", "notify ls"},
     {"registry inspect", "registry ls"}, {"settings inspect", "settings get"},
     {"storage ls", "storage status"}, {"cluster ls", "node ls"}, {"backup ls", "backup status"},
     {"backup ls", "volume backups"}, {"backup ls", "admin backups"},
     {"registry rm", "registry logout"}, {"service rm", "service stop"},
     // Other likely guesses
+    {"ls", "stack ls"}, {"ls", "stream ls"}, {"ls", "topic ls"}, {"rm", "stack rm"},
+    {"rm", "stream rm"}, {"rm", "topic rm"}, {"inspect", "stack inspect"},
+    {"inspect", "stream inspect"}, {"inspect", "topic inspect"}, {"health", "status"},
+    {"admin verify", "admin verify-backup"}, {"admin node", "admin nodes"},
     {"token revoke", "token rm"}, {"backup run", "backup now"}, {"backup create", "backup now"},
 });
 
@@ -92,10 +96,9 @@ std::vector<std::string> ending_in(const std::vector<CommandWord>& known, std::s
     if (one.group == group) return {path};
     if (std::ranges::count(paths, path) == 0) paths.push_back(std::move(path));
   }
-  if (paths.size() <= kMaxSuggestions) return paths;
   // A verb as common as `ls` does not identify another group.
-  if (group.empty()) return {path_in("GROUP", word)};
-  return {};
+  if (paths.size() > kMaxSuggestions) paths.resize(group.empty() ? kMaxSuggestions : 0);
+  return paths;
 }
 
 }  // namespace

@@ -35,9 +35,9 @@ TEST(SuggestionsTest, ALastWordSuggestsItsCommands) {
   EXPECT_EQ(suggested("topic consume"), "consume");
 }
 
-TEST(SuggestionsTest, ACommonVerbSuggestsNoParticularGroup) {
-  EXPECT_EQ(suggested("rm shop"), "GROUP rm");
-  EXPECT_EQ(suggested("list"), "GROUP ls");
+TEST(SuggestionsTest, ACommonVerbSuggestsOtherGroupsOnlyAtTheTopLevel) {
+  EXPECT_EQ(suggested("rm shop"), "stack rm or stream rm or topic rm");
+  EXPECT_EQ(suggested("list"), "stack ls or stream ls or topic ls");
   EXPECT_EQ(suggested("drive rm"), "");
   EXPECT_EQ(suggested("volume create"), "");
 }
