@@ -11,6 +11,7 @@
 #include "base/cli/printable.h"
 #include "base/drivers/problem_report.h"
 #include "containers/model/api/status.h"
+#include "containers/model/spec/short_list.h"
 #include "streams/cli/admin/cluster_status.h"
 
 namespace app {
@@ -19,6 +20,7 @@ namespace {
 constexpr int kStatusUnknown = 3;
 // These keep the status on about one screen.
 constexpr std::size_t kMaxProblemsOfKind = 3;
+constexpr std::size_t kMaxNamedProblems = 6;
 constexpr std::size_t kMaxStatusStacks = 12;
 
 /// The convention of Nagios plugins, which most monitoring systems follow.
@@ -28,32 +30,44 @@ int monitoring_status(const http::Condition& condition) {
   return condition.state == "critical" ? 2 : kStatusUnknown;
 }
 
-std::string problems_text(const http::Condition& condition) {
+std::string problem_lines(const http::Problem& problem) {
+  std::string text = fmt::format("{:<10}{}", problem.severity, printable_line(problem.text));
+  if (problem.since && problem.severity != "notice") {
+    text += fmt::format(" (since {}Z)", problem.since->substr(0, problem.since->find('.')));
+  }
+  return text + fmt::format("\n{:<10}remedy: {}\n", "", printable_line(problem.remedy));
+}
+
+/// Unless `shows_all`, the later problems of a kind are only named, and so are the notices of an
+/// unhealthy cluster.
+std::string problems_text(const http::Condition& condition, bool shows_all) {
   std::map<std::string, std::size_t> counts;
+  std::map<std::string, std::vector<std::string>> named;  // By severity.
   std::string text;
   for (const http::Problem& problem : condition.problems) {
-    if (++counts[problem.kind] > kMaxProblemsOfKind) continue;
-    text += fmt::format("{:<10}{}", problem.severity, printable_line(problem.text));
-    if (problem.since && problem.severity != "notice") {
-      text += fmt::format(" (since {}Z)", problem.since->substr(0, problem.since->find('.')));
+    const bool is_minor = problem.severity == "notice" && condition.state != "ok";
+    if (shows_all || (!is_minor && ++counts[problem.kind] <= kMaxProblemsOfKind)) {
+      text += problem_lines(problem);
+    } else {
+      named[problem.severity.text].push_back(printable_line(problem.id));
     }
-    text += fmt::format("\n{:<10}remedy: {}\n", "", printable_line(problem.remedy));
   }
-  for (const auto& [kind, count] : counts) {
-    if (count <= kMaxProblemsOfKind) continue;
-    text += fmt::format("--json lists {} more of the kind {}\n", count - kMaxProblemsOfKind, kind);
+  for (const char* severity : {"critical", "warning", "unknown", "notice"}) {
+    if (!named.contains(severity)) continue;
+    text += fmt::format("{:<10}see --all for {}\n", severity,
+                        container::short_list(named[severity], kMaxNamedProblems));
   }
   return text.empty() ? "no problems\n" : text;
 }
 
-std::string stacks_text(std::vector<api::StackOverview> stacks) {
+std::string stacks_text(std::vector<api::StackOverview> stacks, bool shows_all) {
   if (stacks.empty()) return "";
   std::ranges::stable_sort(stacks, {}, [](const api::StackOverview& stack) {
     return stack.verdict.state == "up" || stack.verdict.state == "stopped";
   });
   ApiJson rows = ApiJson::array();
   for (const api::StackOverview& stack : stacks) {
-    if (rows.size() == kMaxStatusStacks) break;
+    if (!shows_all && rows.size() == kMaxStatusStacks) break;
     const std::string up = stack.verdict.state == "unknown" ? "?" : std::to_string(stack.up);
     rows.push_back({{"stack", stack.name},
                     {"state", stack.verdict.state.text},
@@ -64,22 +78,23 @@ std::string stacks_text(std::vector<api::StackOverview> stacks) {
          (rest == 0 ? "" : fmt::format("`clouduler stack ls` lists {} more\n", rest));
 }
 
-std::string status_text(const Reply<api::Status>& status) {
+std::string status_text(const Reply<api::Status>& status, bool shows_all) {
   return fmt::format("container cluster {}: {}, according to node {}\n{}\n\n{}{}\n{}",
                      status.cluster, status.condition.state, status.node, status.resilience.text,
-                     admin_table(status.json["nodes"]), stacks_text(status.stacks),
-                     problems_text(status.condition));
+                     admin_table(status.json["nodes"]), stacks_text(status.stacks, shows_all),
+                     problems_text(status.condition, shows_all));
 }
 
-std::string status_text(const Reply<admin::Status>& status) {
+std::string status_text(const Reply<admin::Status>& status, bool shows_all) {
   return fmt::format("stream cluster {}: {}, according to node {}\n\n{}\n{}", status.cluster,
                      status.condition.state, status.node, admin_table(status.json["nodes"]),
-                     problems_text(status.condition));
+                     problems_text(status.condition, shows_all));
 }
 
 template <class Status>
-int show_status(const AdminCall& call, const Reply<Status>& status) {
-  const bool is_shown = call.show(status, status_text(status)) == kDone;
+core::Result<int> show_status(const AdminCall& call, const Reply<Status>& status) {
+  TRY(const bool shows_all, call.flags.on("all"));
+  const bool is_shown = call.show(status, status_text(status, shows_all)) == kDone;
   return is_shown ? monitoring_status(status.condition) : kStatusUnknown;
 }
 
@@ -88,12 +103,12 @@ int show_no_status(const AdminCall& call, const core::Error& error,
                    const std::string& earlier = "") {
   constexpr cluster::ProblemKind kNoStatus{
       "no-status", cluster::Severity::unknown,
-      "check that the node runs, and check the URL and the access token"};
+      "check the node, its release, the URL and the access token"};
   std::string text = earlier + error.context;
   if (error.status == 404) {
     text =
-        "the server has no status: use --api for a container node and --admin-endpoint for the "
-        "admin listener of a stream node, of release 0.5 or later";
+        "the node runs a release before 0.5, which has no status, or the flag is wrong: use --api "
+        "for a container node, and --admin-endpoint for the admin listener of a stream node";
   }
   const cluster::Problems problems{make_problem(kNoStatus, "", text)};
   (void)call.show(core::json_of(drivers::condition_of(problems)), "");
@@ -135,7 +150,10 @@ CommandSpec status_command() {
       .path = "status",
       .summary = "Show a cluster's nodes, stacks and problems, with a remedy for each problem",
       .arguments = {},
-      .flags = admin_flags({api_flags().front()}),
+      .flags = admin_flags(
+          {api_flags().front(),
+           without_variable(
+               {"all", "", "", "Show every stack and problem, instead of about one screen"})}),
       .examples =
           "  # Show the cluster of this machine's node\n"
           "  clouduler status\n"

@@ -39,6 +39,9 @@ ApiJson instance_cells(api::Instance one) {
   constexpr std::string_view kDigest = "sha256:";
   one.ports = compact_ports(one.ports);
   one.restarts = std::max<std::uint64_t>(one.restarts, one.total_restarts);
+  if (one.verdict && (one.verdict->state == "unknown" || one.verdict->state == "failed")) {
+    if (!one.why) one.why = one.verdict->why;
+  }
   if (one.container) one.container = one.container->substr(0, kShortId);
   const std::size_t digest = one.image.value_or("").find(kDigest);
   if (digest != std::string::npos)

@@ -124,7 +124,8 @@ Finding judge_docker(const core::Result<ports::EngineFacts>& engine, bool is_nee
   const Status bad = is_needed ? Status::fail : Status::warn;
   if (!engine) {
     return {"docker", bad, engine.error().context,
-            "for a container node, install and start Docker, and run this as root; docker.socket "
+            "for a container node, install and start Docker, restart it if it hangs, and run this "
+            "as root; docker.socket "
             "in the configuration selects another socket"};
   }
   const std::string text = "version " + engine->version;

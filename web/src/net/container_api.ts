@@ -665,7 +665,7 @@ export interface NodeNetwork {
 export interface NodeOverview {
   name: string
   role: Role
-  state: "up" | "paused" | "drained" | "unreachable" | "unknown"
+  state: "up" | "paused" | "drained" | "impaired" | "unreachable" | "unknown"
   leader: boolean
   instances: number
 }

@@ -8,7 +8,7 @@ import { byAttention, needsAttention, stateOf, VERDICT_TONES } from "../status/c
 import { count } from "../text/time.ts"
 
 export const NODE_TONES: Record<NodeOverview["state"], Tone> = {
-  up: "good", paused: "plain", drained: "plain", unreachable: "bad", unknown: "wait",
+  up: "good", paused: "plain", drained: "plain", impaired: "wait", unreachable: "bad", unknown: "wait",
 }
 
 // A node with more instances names only a few that need attention, and draws the others as squares.

@@ -13,9 +13,7 @@ namespace {
 
 using NotifyReply = Reply<api::NotificationSettings>;
 
-std::string webhook_target(const AdminCall& call) {
-  return "/v1/notifications/webhooks/" + escaped(call.arguments[0]);
-}
+constexpr const char* kWebhooksPath = "/v1/notifications/webhooks";
 
 core::Result<std::string> read_receiver_url(const Flags& flags) {
   if (flags.text("url-file") == "-") TRY_VOID(keep_stdin(flags));
@@ -35,25 +33,25 @@ std::string notify_text(const NotifyReply& all) {
 }
 
 AdminTask notify_add(AdminCall& call) {
+  CO_TRY(const std::string target, member_path(call, kWebhooksPath));
   api::NewWebhook request{};
   if (call.flags.is_set("format")) request.format = call.flags.text("format");
   if (call.flags.is_set("min-severity")) request.min_severity = call.flags.text("min-severity");
   CO_TRY(request.url, read_receiver_url(call.flags));
-  CO_TRY(const auto all,
-         co_await call.client.put<api::NotificationSettings>(webhook_target(call), request));
+  CO_TRY(const auto all, co_await call.client.put<api::NotificationSettings>(target, request));
   co_return call.show(all, notify_text(all));
 }
 
 AdminTask notify_rm(AdminCall& call) {
-  CO_TRY(const auto all,
-         co_await call.client.remove<api::NotificationSettings>(webhook_target(call)));
+  CO_TRY(const std::string target, member_path(call, kWebhooksPath));
+  CO_TRY(const auto all, co_await call.client.remove<api::NotificationSettings>(target));
   co_return call.show(all, notify_text(all));
 }
 
 AdminTask notify_test(AdminCall& call) {
+  CO_TRY(const std::string target, member_path(call, kWebhooksPath));
   const http::NoFields request;
-  CO_TRY(const auto sent,
-         co_await call.client.post<api::WebhookTest>(webhook_target(call) + "/test", request));
+  CO_TRY(const auto sent, co_await call.client.post<api::WebhookTest>(target + "/test", request));
   co_return call.show(sent, fmt::format("webhook {} accepted a test message from node {}\n",
                                         call.arguments[0], printable_line(sent.node)));
 }
@@ -61,6 +59,9 @@ AdminTask notify_test(AdminCall& call) {
 AdminTask notify_heartbeat(AdminCall& call) {
   const std::string target = "/v1/notifications/heartbeat";
   CO_TRY(const bool is_off, call.flags.on("off"));
+  if (is_off && (call.flags.is_set("every") || call.flags.is_set("url-file"))) {
+    co_return core::fail(core::Errc::invalid, "--off cannot be used with --every or --url-file");
+  }
   if (is_off) {
     CO_TRY(const auto all, co_await call.client.remove<api::NotificationSettings>(target));
     co_return call.show(all, notify_text(all));

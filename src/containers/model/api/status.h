@@ -14,7 +14,7 @@ namespace api {
 struct NodeOverview {
   std::string name;
   Role role;
-  OneOf<"up", "paused", "drained", "unreachable", "unknown"> state;
+  OneOf<"up", "paused", "drained", "impaired", "unreachable", "unknown"> state;
   bool leader;
   std::uint64_t instances;
 };

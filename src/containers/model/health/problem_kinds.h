@@ -13,6 +13,8 @@ using Kind = cluster::ProblemKind;
 // clang-format off
 inline constexpr Kind kNoQuorum{"no-quorum", critical,
   "bring back enough voters or repair the network; if they are lost for good, see `clouduler emergency --help`"};
+inline constexpr Kind kQuorumInterrupted{"quorum-interrupted", critical,
+  "the containers start again by themselves; check the network between the nodes, and the voters' logs"};
 inline constexpr Kind kQuorumAtRisk{"quorum-at-risk", critical,
   "bring the unreachable voters back, or remove them and add others"};
 inline constexpr Kind kFewVoters{"few-voters", notice, "add or promote nodes until there are three voters"};
@@ -32,7 +34,8 @@ inline constexpr Kind kClockJumped{"clock-jumped", warning,
 inline constexpr Kind kCertificateExpiring{"certificate-expiring", warning,
   "replace the file that api.tls_cert names; for the node's own certificate, see the daemon's log"};
 inline constexpr Kind kCertificateExpired{"certificate-expired", critical, kCertificateExpiring.remedy};
-inline constexpr Kind kTiming{"failover-timing", notice, "see `clouduler settings get`"};
+inline constexpr Kind kTiming{"failover-timing", notice,
+  "lower the stop grace, or raise failover.node_timeout, with `clouduler settings set`"};
 inline constexpr Kind kConfigIgnored{"config-ignored", notice, ""};
 
 inline constexpr Kind kDiskFull{"disk-full", critical,

@@ -30,6 +30,22 @@ void add_update_problems(const api::WholeStack& stack, cluster::Problems& found)
   }
 }
 
+/// The logs explain only an exit, so the other failures need another remedy.
+void refine_remedy(const api::InstanceList& runs, const api::StackService& service,
+                   cluster::Problem& problem) {
+  const auto failed = std::ranges::find_if(runs.instances, [&service](const api::Instance& one) {
+    return one.service == service.name && one.verdict->cause;
+  });
+  if (failed == runs.instances.end()) return;
+  const auto& cause = *failed->verdict->cause;
+  if (cause == "unhealthy") {
+    problem.remedy = fmt::format("see `clouduler instance health {}`", failed->id);
+  } else if (cause == "cannot_start" || cause == "unplaced") {
+    problem.remedy =
+        fmt::format("correct the cause that `clouduler service ps {}` shows", problem.subject);
+  }
+}
+
 }  // namespace
 
 void ServiceWatch::watch_crashes(const api::InstanceList& runs, core::Time now,
@@ -71,6 +87,7 @@ cluster::Problems ServiceWatch::see(const api::WholeStack& stack, core::Time now
     const std::string id = stack.summary.name + "." + service.name;
     const auto report = [&](const cluster::ProblemKind& kind, const std::string& state) {
       add(found, kind, id, fmt::format("service {} {}: {}", id, state, verdict.why.value_or("")));
+      refine_remedy(stack.details.runs, service, found.back());
     };
     if (verdict.state == "failed") report(problem::kServiceFailed, "has failed");
     if (verdict.state == "degraded") report(problem::kServiceDegraded, "is degraded");

@@ -45,7 +45,8 @@ cluster::Problems timing_problems(const FailoverSettings& settings,
   if (settings.handover == Handover::prompt) {
     add(found, problem::kTiming, "failover.handover",
         "failover.handover is prompt, so two copies of a service may write to the same replicated "
-        "drive for a while when a node is disconnected");
+        "drive for a while when a node is disconnected")
+        .remedy = "run `clouduler settings set failover.handover=safe`";
   }
   return found;
 }

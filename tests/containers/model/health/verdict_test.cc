@@ -152,6 +152,11 @@ TEST_F(VerdictTest, AnUpdateThatHandlesFailuresIsLeftToDoSo) {
   EXPECT_THAT(problems_, ElementsAre("service-failed:shop.web", "update-paused:shop.web"));
 }
 
+TEST_F(VerdictTest, TheRemedyOfAnUnhealthyServiceShowsTheOutputOfItsCheck) {
+  EXPECT_EQ(at(0, {web("unhealthy")}), "failed");
+  EXPECT_THAT(watch_.see(stack_, {}).at(0).remedy, HasSubstr("instance health shop.web.1"));
+}
+
 TEST_F(VerdictTest, AServiceThatMakesNoProgressBecomesAProblem) {
   EXPECT_EQ(at(0, {web("running", R"({"outdated":true})")}), "progressing");
   EXPECT_EQ(at(200, {web("preparing")}), "progressing");

@@ -117,6 +117,30 @@ def test_no_command_reports_success_while_a_port_is_open_on_no_node(cluster):
     cluster.remove("taken")
 
 
+def test_a_node_with_a_hung_docker_is_not_up(cluster):
+    host = cluster.nodes["b"].host
+    host.hang_docker()
+    try:
+        await_problem(cluster.first, "node-impaired:b")
+        shown = cluster.first.get("/v1/status")
+        assert shown["nodes"][1]["state"] == "impaired" and not shown["resilience"]["survives"]
+    finally:
+        host.resume_docker()
+    await_ok(cluster)
+
+
+def test_many_problems_are_all_named_on_one_screen(cluster):
+    names = [f"job{number}" for number in range(8)]
+    deploy(cluster, "many", {name: web(command=["false"], restart="no") for name in names}, status=1)
+    for name in names:
+        await_problem(cluster.first, f"service-failed:many.{name}")
+    short, whole = status(cluster.first).stdout, status(cluster.first, "--all").stdout
+    assert len(short.splitlines()) <= 24 and [name for name in names if name not in short] == []
+    assert whole.count("has failed") == len(names) and "clouduler backup set" in whole and "clouduler backup set" not in short
+    cluster.remove("many")
+    await_ok(cluster)
+
+
 def test_a_dead_node_and_a_lost_quorum_are_reported_until_they_are_repaired(cluster):
     a, b, c = cluster.nodes.values()
     deploy(cluster, "site", {"web": web()})
@@ -132,6 +156,7 @@ def test_a_dead_node_and_a_lost_quorum_are_reported_until_they_are_repaired(clus
     assert (done.returncode, shown["quorum"]) == (CRITICAL, False)
     assert {one["state"] for one in shown["nodes"]} == {one["verdict"]["state"] for one in shown["stacks"]} == {"unknown"}
     assert "quorum-at-risk" not in problems(a)
+    assert "has no quorum" in run_cli(cluster, "stack", "ps", "site")
     assert ["site", "unknown", "?/1"] in [line.split() for line in status(a).stdout.splitlines()]
 
     b.power_on()

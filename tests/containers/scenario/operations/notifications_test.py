@@ -152,7 +152,7 @@ def test_only_an_admin_sets_and_tests_a_url_and_no_output_has_it(network, receiv
 
     for route in "PUT /webhooks/w", "DELETE /webhooks/w", "POST /webhooks/w/test", "PUT /heartbeat", "DELETE /heartbeat":
         call(route, {}, 403, operator)
-    for url in f"ftp://{SECRET}", f"http:///{SECRET}", SECRET, receiver.url("a b"), receiver.url("x" * 2048):
+    for url in f"ftp://{SECRET}", f"http:///{SECRET}", f"http://a:99999/{SECRET}", SECRET, receiver.url("a b"), receiver.url("x" * 2048):
         call("PUT /webhooks/w", {"url": url}, 400)
     call("PUT /webhooks/w", {"url": receiver.url("json"), "format": "mail"}, 400)
     call("PUT /heartbeat", {"url": receiver.url("json"), "interval": "0s"}, 400)

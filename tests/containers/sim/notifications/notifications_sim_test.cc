@@ -97,6 +97,27 @@ TEST_F(NotificationsSimTest, ADeadLeaderIsAnnouncedWithin30SecondsWithTheDefault
   EXPECT_THAT(messages(), ElementsAre(testing::_, testing::HasSubstr("ended node-unreachable:n")));
 }
 
+TEST_F(NotificationsSimTest, ALostQuorumIsAnnouncedAfterItsReturn) {
+  fail_node(3);
+  world_.run_for(minutes(2));
+  host(2).cut_power();
+  world_.run_for(minutes(2));
+  host(2).restore_power();
+  world_.run_for(minutes(3));
+  EXPECT_THAT(messages(),
+              ElementsAre(testing::HasSubstr("began node-unreachable:n3;"),
+                          "began quorum-interrupted:n1;", "ended quorum-interrupted:n1;"));
+}
+
+TEST_F(NotificationsSimTest, ANodeThatWasCutOffIsNotAnnouncedAgainAfterItsReturn) {
+  net_.set_isolated(core::NodeId{3}, true);
+  world_.run_for(minutes(2));
+  net_.set_isolated(core::NodeId{3}, false);
+  world_.run_for(minutes(3));
+  EXPECT_THAT(messages(), ElementsAre(testing::HasSubstr("began node-unreachable:n3;"),
+                                      testing::HasSubstr("ended node-unreachable:n3;")));
+}
+
 TEST_F(NotificationsSimTest, ALeaderCrashBeforeTheDeliveryLosesNoMessage) {
   ops().response.status = 503;
   fail_node(3);

@@ -107,6 +107,8 @@ void HealthModule::refresh() {
   if (moment.view->nodes.contains(moment.status.self)) {
     cluster::Problems local = find_local_();
     append(local, find_unreported_nodes(moment));
+    append(local, quorum_.see(*moment.view, moment.status.self, moment.status.quorum_age,
+                              moment.status.is_fenced, moment.now));
     if (moment.status.has_clock_jumped) {
       const std::string self = node_name(*moment.view, moment.status.self);
       add(local, problem::kClockJumped, self, fmt::format("the clock of node {} has jumped", self));

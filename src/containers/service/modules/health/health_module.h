@@ -7,6 +7,7 @@
 #include <string>
 
 #include "containers/model/health/instance_judge.h"
+#include "containers/model/health/quorum_watch.h"
 #include "containers/model/health/service_watch.h"
 #include "containers/service/api/moment.h"
 #include "containers/service/modules/health/survival_watch.h"
@@ -58,6 +59,7 @@ class HealthModule final : public Module {
   const ModuleContext context_;
   const LocalProblems find_local_;
   SurvivalWatch survival_;
+  container::QuorumWatch quorum_;
   std::map<std::string, Stack> stacks_;
   std::shared_ptr<const StackJudges> judges_;
   std::map<core::NodeId, Report> reports_;  // Of the other reachable nodes.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/drivers/problem_report.h"
+#include "containers/model/health/problem_kinds.h"
 #include "containers/service/api/json/stack_json.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/health/health_module.h"
@@ -10,9 +11,14 @@
 namespace drivers {
 namespace {
 
-const char* overview_state(const ApiMoment& moment, const container::NodeRow& node) {
+const char* overview_state(const ApiMoment& moment, const container::NodeRow& node,
+                           const cluster::Problems& problems) {
   if (!moment.status.has_quorum) return "unknown";
   if (!node.is_reachable) return "unreachable";
+  const auto is_impaired = [&node](const cluster::Problem& one) {
+    return one.kind == container::problem::kNodeImpaired.name && one.subject == node.name;
+  };
+  if (std::ranges::any_of(problems, is_impaired)) return "impaired";
   return node.availability == container::Availability::active ? "up" : name_of(node.availability);
 }
 
@@ -36,9 +42,15 @@ ports::Task<core::Result<api::Status>> show_status(ApiCall& call) {
   for (const auto& [id, node] : state.nodes) {
     status.nodes.push_back({.name = node.name,
                             .role = name_of(node.role),
-                            .state = overview_state(moment, node),
+                            .state = overview_state(moment, node, health.problems()),
                             .leader = moment.status.has_quorum && moment.status.leader == id,
                             .instances = counts[id]});
+    // The forecasts count on this node until the leader marks it unreachable.
+    if (status.nodes.back().state == "impaired" && status.resilience.survives == true) {
+      status.resilience = {
+          std::nullopt, "the cluster may not survive another failure, because node " + node.name +
+                            " is impaired"};
+    }
   }
   for (const api::Stack& stack : stacks_json(moment).stacks) {
     const api::StackSummary& one = stack.summary;

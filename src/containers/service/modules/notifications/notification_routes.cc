@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/core/encoding/duration.h"
+#include "base/core/encoding/number.h"
 #include "base/core/url.h"
 #include "containers/model/state/names.h"
 #include "containers/service/modules/notifications/notifications_module.h"
@@ -21,12 +22,16 @@ core::Result<std::string> encrypt_webhook_url(const ApiCall& call, const std::st
                                               const std::string& url) {
   const core::UrlParts parts = core::split_url(url);
   const bool is_ascii = std::ranges::all_of(url, [](char c) { return c > ' ' && c < '\x7F'; });
-  if ((parts.scheme != "http" && parts.scheme != "https") || !is_ascii ||
-      core::split_address(parts.address).host.empty() || url.size() > kMaxWebhookUrlBytes) {
-    return core::fail(core::Errc::invalid,
-                      fmt::format("invalid URL: it must begin with http:// or https:// and a host, "
-                                  "and have at most {} ASCII characters without spaces",
-                                  kMaxWebhookUrlBytes));
+  const core::AddressParts address = core::split_address(parts.address);
+  const bool has_valid_port = core::parse_number<std::uint16_t>(address.port.value_or("80")) > 0;
+  if ((parts.scheme != "http" && parts.scheme != "https") || !is_ascii || address.host.empty() ||
+      !has_valid_port || url.size() > kMaxWebhookUrlBytes) {
+    return core::fail(
+        core::Errc::invalid,
+        fmt::format(
+            "invalid URL: it must begin with http:// or https://, a host and an optional port, "
+            "and have at most {} ASCII characters without spaces",
+            kMaxWebhookUrlBytes));
   }
   return call.options.secrets.seal(place_of_webhook(name), url);
 }

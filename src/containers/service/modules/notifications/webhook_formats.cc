@@ -55,7 +55,7 @@ std::string notification_text(std::string text, const api::Notification& message
     left -= 1;
   }
   if (message.test) text += "This webhook works.\n";
-  if (left > 0) text += fmt::format("{} more; see `clouduler status`.\n", left);
+  if (left > 0) text += fmt::format("{} more; see `clouduler status --all`.\n", left);
   if (message.dropped > 0) {
     text += fmt::format("Earlier messages that could not be delivered: {}.\n", message.dropped);
   }
