@@ -125,8 +125,7 @@ Finding judge_docker(const core::Result<ports::EngineFacts>& engine, bool is_nee
   if (!engine) {
     return {"docker", bad, engine.error().context,
             "for a container node, install and start Docker, restart it if it hangs, and run this "
-            "as root; docker.socket "
-            "in the configuration selects another socket"};
+            "as root; docker.socket in the configuration selects another socket"};
   }
   const std::string text = "version " + engine->version;
   if (major_and_minor(engine->version).value_or(kOldestDocker) >= kOldestDocker) {

@@ -19,8 +19,10 @@ ports::Task<void> ProblemWatch::run() {
   ports::Timers& timers = node_.engine()->timers();
   for (std::uint64_t pass = 0;; ++pass) {
     if (pass % kPassesPerLossList == 0) co_await refresh_losses();
-    log_changes();
-    if (!node_.is_leaving()) co_await retry_stores();
+    if (!node_.is_leaving()) {  // Otherwise it no longer follows the other nodes.
+      log_changes();
+      co_await retry_stores();
+    }
     co_await timers.sleep_until(timers.now() + kProblemWatchInterval);
   }
 }

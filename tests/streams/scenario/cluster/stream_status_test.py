@@ -111,8 +111,8 @@ def test_the_nodes_of_two_clusters_are_not_taken_for_one(node, cluster, tmp_path
     other, = cluster.grow(1)
     assert shown(node.admin_url, other.admin_url) == (3, {"no-status"})
     report = tmp_path / "problems.json"
-    with subprocess.Popen([BINARY, "admin", "backup", "--admin-endpoint", f"{node.admin_url},{other.admin_url}", "--to", tmp_path / "backup",
-                           "--every=1s", "--problems-file", report], env=CLI_ENV) as schedule:
+    with subprocess.Popen([BINARY, "admin", "backup", "--admin-endpoint", f"{node.admin_url},{other.admin_url}",
+                           "--to", tmp_path / "backup", "--every=1s", "--problems-file", report], env=CLI_ENV) as schedule:
         try:
             wait_for("two backups", lambda: len(admin("backups", "--admin-endpoint", node.admin_url)["completed"]) >= 2)
             node.kill9()
@@ -123,8 +123,8 @@ def test_the_nodes_of_two_clusters_are_not_taken_for_one(node, cluster, tmp_path
 
 def test_a_refused_first_backup_is_in_the_problems_file(node, tmp_path):
     (tmp_path / "file").touch()
-    run("admin", "backup", "--admin-endpoint", node.admin_url, "--to", "ftp://host/path", "--every=1h", "--problems-file", tmp_path / "file",
-        status=2)
+    run("admin", "backup", "--admin-endpoint", node.admin_url, "--to", "ftp://host/path", "--every=1h",
+        "--problems-file", tmp_path / "file", status=2)
     assert "backup-failing" in (tmp_path / "file").read_text()
 
 
