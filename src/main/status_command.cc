@@ -98,18 +98,10 @@ core::Result<int> show_status(const AdminCall& call, const Reply<Status>& status
   return is_shown ? monitoring_status(status.condition) : kStatusUnknown;
 }
 
-/// `earlier` is the text of the other service's error, if that was tried first.
-int show_no_status(const AdminCall& call, const core::Error& error,
-                   const std::string& earlier = "") {
+int show_no_status(const AdminCall& call, const std::string& text) {
   constexpr cluster::ProblemKind kNoStatus{
       "no-status", cluster::Severity::unknown,
       "check the node, its release, the URL and the access token"};
-  std::string text = earlier + error.context;
-  if (error.status == 404) {
-    text =
-        "the node runs a release before 0.5, which has no status, or the flag is wrong: use --api "
-        "for a container node, and --admin-endpoint for the admin listener of a stream node";
-  }
   const cluster::Problems problems{make_problem(kNoStatus, "", text)};
   (void)call.show(core::json_of(drivers::condition_of(problems)), "");
   return complain(call.command, text, kStatusUnknown);
@@ -122,15 +114,20 @@ AdminTask fetch_status(AdminCall& call, std::string url_flag) {
   if (url_flag != "admin-endpoint") {
     const auto status = co_await call.client.get<api::Status>("/v1/status");
     if (status) co_return show_status(call, *status);
+    if (status.error().status == 404) {
+      co_return show_no_status(call,
+                               "the node has no status: it runs a release before 0.5, or is not a "
+                               "container node (a stream node needs --admin-endpoint)");
+    }
     if (!url_flag.empty() || call.client.has_reached_node()) {
-      co_return show_no_status(call, status.error());
+      co_return show_no_status(call, status.error().context);
     }
     earlier = status.error().context + "; ";
     CO_TRY(stream_nodes.urls, call.flags.http_urls("admin-endpoint"));
   }
   const auto status =
       co_await stream_cluster_status(call.executor, stream_nodes, cluster::Severity::notice);
-  if (!status) co_return show_no_status(call, status.error(), earlier);
+  if (!status) co_return show_no_status(call, earlier + status.error().context);
   const Reply<admin::Status> reply{*status, core::json_of(*status)};
   co_return show_status(call, reply);
 }

@@ -13,6 +13,7 @@
 #include "base/drivers/problem_report.h"
 #include "base/ports/concurrency.h"
 #include "streams/model/health/problem_kinds.h"
+#include "streams/protocol/http/date.h"
 
 namespace app {
 namespace {
@@ -34,9 +35,10 @@ ports::Task<void> ask_for_status(ports::asio::any_io_executor executor, Endpoint
         core::fail(core::Errc::unavailable, fmt::format("no response from {} within {} seconds",
                                                         url.authority(), kStatusTimeout.count()));
   } else if (!*reply && reply->error().status == 404) {
-    statuses[index] = core::fail(reply->error(), url.authority() +
-                                                     " is not a stream node's admin "
-                                                     "listener of release 0.5 or later");
+    statuses[index] = core::fail(
+        reply->error(), url.authority() +
+                            " has no status: it runs a release before 0.5, or is not the admin "
+                            "listener of a stream node (a container node needs --api)");
   } else {
     statuses[index] = *reply;
   }
@@ -47,17 +49,6 @@ ports::Task<void> ask_for_statuses(ports::asio::any_io_executor executor, const 
   if (from == statuses.size()) co_return;
   co_await ports::both_of(ask_for_status(executor, nodes, from, statuses),
                           ask_for_statuses(executor, nodes, from + 1, statuses));
-}
-
-/// Keeps the most severe problem of each ID, and puts the most severe first.
-http::Condition merged_condition(std::vector<http::Problem> problems) {
-  std::ranges::stable_sort(problems, std::greater<>(), [](const http::Problem& one) {
-    return cluster::severity_named(one.severity.text);
-  });
-  std::set<std::string> listed;
-  std::erase_if(problems, [&](const http::Problem& one) { return !listed.insert(one.id).second; });
-  const bool is_ok = problems.empty() || problems.front().severity == "notice";
-  return {.state = is_ok ? "ok" : problems.front().severity.text, .problems = std::move(problems)};
 }
 
 NodeStatus merge_statuses(std::vector<NodeStatus> statuses, cluster::Severity if_unlisted) {
@@ -76,28 +67,40 @@ NodeStatus merge_statuses(std::vector<NodeStatus> statuses, cluster::Severity if
                     merged->cluster, merged->identity, status->cluster, status->identity));
   }
   std::erase_if(statuses, std::logical_not<>());
-  std::vector<http::Problem> problems;
+  cluster::Problems problems;
   std::set<std::uint64_t> missing;
   for (const NodeStatus& status : statuses) {
-    std::ranges::copy(status->condition.problems, std::back_inserter(problems));
+    append(problems, problems_of(status->condition));
     for (const admin::NodeOverview& node : status->nodes) {
       if (node.state == "up" || node.state == "draining") missing.insert(node.id);
     }
   }
   for (const NodeStatus& status : statuses) missing.erase(status->node);
   for (const std::uint64_t id : missing) {
-    cluster::Problem problem =
-        make_problem(stream::problem::kNoResponse, std::to_string(id),
-                     fmt::format("node {} {} the problems that only it can see{}", id,
-                                 errors.empty() ? "was not asked for" : "did not return", errors));
+    cluster::Problem& problem =
+        add(problems, stream::problem::kNoResponse, std::to_string(id),
+            fmt::format("node {} {} the problems that only it can see{}", id,
+                        errors.empty() ? "was not asked for" : "did not return", errors));
     if (errors.empty()) problem.severity = if_unlisted;
-    problems.push_back(drivers::problem_message(problem));
   }
-  merged->condition = merged_condition(std::move(problems));
+  merged->condition = drivers::condition_of(merge_problems(std::move(problems), {}, 0));
   return merged;
 }
 
 }  // namespace
+
+cluster::Problems problems_of(const http::Condition& condition) {
+  cluster::Problems problems;
+  for (const http::Problem& one : condition.problems) {
+    problems.push_back({.kind = one.kind,
+                        .subject = one.subject,
+                        .severity = cluster::severity_named(one.severity.text),
+                        .text = one.text,
+                        .remedy = one.remedy,
+                        .since_ms = durable::parse_rfc3339(one.since.value_or("")).value_or(0)});
+  }
+  return problems;
+}
 
 ports::Task<NodeStatus> stream_cluster_status(ports::asio::any_io_executor executor,
                                               Endpoints nodes, cluster::Severity if_unlisted) {

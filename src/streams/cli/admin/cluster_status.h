@@ -15,4 +15,7 @@ namespace app {
 ports::Task<core::Result<admin::Status>> stream_cluster_status(
     ports::asio::any_io_executor executor, Endpoints nodes, cluster::Severity if_unlisted);
 
+/// The inverse of drivers::condition_of().
+cluster::Problems problems_of(const http::Condition& condition);
+
 }  // namespace app

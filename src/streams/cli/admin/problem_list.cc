@@ -19,13 +19,7 @@ AdminTask report_problems(AdminCall& call) {
       co_await stream_cluster_status(call.executor, call.nodes, cluster::Severity::unknown);
   cluster::Problems problems;
   if (status) {
-    for (const http::Problem& one : status->condition.problems) {
-      problems.push_back({.kind = one.kind,
-                          .subject = one.subject,
-                          .severity = cluster::severity_named(one.severity.text),
-                          .text = one.text,
-                          .remedy = one.remedy});
-    }
+    problems = problems_of(status->condition);
   } else {
     add(problems, stream::problem::kClusterUnreachable, "",
         "no stream node returned a status: " + status.error().context);

@@ -69,7 +69,7 @@ def test_no_response_is_unknown():
 
 def test_the_url_of_the_other_service_names_the_right_flag(cluster):
     done = subprocess.run([BINARY, "status", "--admin-endpoint", cluster.first.url], capture_output=True, text=True, check=False)
-    assert done.returncode == UNKNOWN and "--api for a container node" in done.stderr
+    assert done.returncode == UNKNOWN and "a container node needs --api" in done.stderr
 
 
 def test_a_crash_loop_is_a_problem_on_every_node_until_it_is_fixed(cluster):
@@ -92,6 +92,8 @@ def test_a_crash_loop_is_a_problem_on_every_node_until_it_is_fixed(cluster):
     await_ok(cluster)
     assert "would not survive the loss of node b" in await_problem(cluster.first, "stack-at-risk:shop")["text"]
     assert json.loads(status(cluster.first, "--json").stdout)["resilience"]["survives"] is False
+    run_cli(cluster, "service", "scale", "shop.web=2", "--detach")
+    assert cluster.first.get("/v1/status")["resilience"]["survives"] is False, "the risk lasts until the next forecast"
     deploy(cluster, "shop", {"web": web(), "db": web()})
     wait_for("the forecast", lambda: cluster.first.get("/v1/status")["resilience"]["survives"], PATIENCE_SEC)
     cluster.remove("shop")

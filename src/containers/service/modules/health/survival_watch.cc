@@ -95,11 +95,12 @@ api::Resilience SurvivalWatch::resilience() const {
   std::size_t unchecked = 0;
   for (const auto& [stack, hash] : forecast_inputs(*view)) {
     const auto found = forecasts_.find(stack);
-    if (found == forecasts_.end() || found->second.inputs != hash ||
-        !found->second.survival.survives) {
-      unchecked += 1;
-    } else if (!found->second.survival.losses.empty()) {
+    const Forecast* known = found == forecasts_.end() ? nullptr : &found->second;
+    // A risk lasts until the next forecast, as its problem does. Only a "yes" must be current.
+    if (known != nullptr && !known->survival.losses.empty()) {
       at_risk.push_back(stack);
+    } else if (known == nullptr || known->inputs != hash || !known->survival.survives) {
+      unchecked += 1;
     }
   }
   if (!at_risk.empty()) {
