@@ -62,7 +62,8 @@ core::Error admin_error(const AdminApiName& api, unsigned status, std::string_vi
   }
   core::Error error(admin_errc(status, sent.error), text);
   // An older node returns 405 for a POST to a route that it does not have.
-  if (status == 405 || (status == 404 && is_foreign)) {
+  const bool lacks_path = sent.message.starts_with("path /");
+  if (status == 405 || (status == 404 && (is_foreign || lacks_path))) {
     error = core::fail(error.code, text, wrong_server_remedy(api)).value();
   }
   if (status == 401 || status == 403) error.cause = core::Cause::access_refused;
