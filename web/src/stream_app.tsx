@@ -43,5 +43,7 @@ export function StreamApp({ ready }: { ready: NodeReadiness }) {
   const node = cluster && <>cluster {cluster.cluster_id}, node <b>{cluster.node_id}</b></>
   const status = useLiveStatus<Status>("/admin/status")
   const places = PLACES.filter(one => one !== TOPICS || cluster?.kafka)
-  return <Frame node={node} ready={ready} status={status} places={places} at={place}>{pageOf(place, name, cluster, status)}</Frame>
+  return <Frame node={node} ready={ready} status={status} isPartial={status.data?.nodes.length !== 1} places={places} at={place}>
+    {pageOf(place, name, cluster, status)}
+  </Frame>
 }

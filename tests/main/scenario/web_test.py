@@ -93,6 +93,12 @@ def test_the_page_shows_balance_and_backups_and_only_operators_rebalance(cluster
     assert [row["streams"] for row in cluster.rows(first).values()] == [4, 4]
 
 
+def test_the_page_of_one_stream_node_does_not_call_the_others_healthy(cluster):  # noqa: F811
+    first = cluster.add(1)
+    cluster.add(2)
+    run("test/stream_cluster_page.mjs", first.admin_url)
+
+
 def test_the_page_explains_why_balance_and_backups_are_unavailable(new_node):
     run("test/balance_pages.mjs", new_node(newest_format=7).start().admin_url, "beforeUpgrade")
 

@@ -15,19 +15,23 @@ export interface Place {
   title: string
 }
 
-function ConditionBadge({ status, isLost, lacksQuorum }: { status: Live<Condition>, isLost: boolean, lacksQuorum: boolean }) {
+function ConditionBadge({ status, isLost, lacksQuorum, isPartial }: {
+  status: Live<Condition>, isLost: boolean, lacksQuorum: boolean, isPartial: boolean
+}) {
   if (isLost) return <Badge tone="bad">not responding</Badge>
   if (lacksQuorum) return <Badge tone="bad">no quorum</Badge>
   if (!status.data) return <Badge tone={status.error ? "wait" : "plain"}>condition unknown</Badge>
+  if (isPartial && status.data.state === "ok") return <Badge tone="plain">no problems seen by this node</Badge>
   return <Badge tone={SEVERITY_TONES[status.data.state]}>{conditionText(status.data)}</Badge>
 }
 
 /** What is around every page: which node it shows, whether that still answers, and the way to the others. */
-export function Frame({ node, ready, status, lacksQuorum = false, places, at, children }: {
+export function Frame({ node, ready, status, lacksQuorum = false, isPartial = false, places, at, children }: {
   node: ComponentChildren
   ready: { ready: boolean, reason?: string }
   status: Live<Condition>
   lacksQuorum?: boolean
+  isPartial?: boolean // Other nodes can have problems that the status lacks.
   places: Place[]
   at: string
   children: ComponentChildren
@@ -56,7 +60,7 @@ export function Frame({ node, ready, status, lacksQuorum = false, places, at, ch
     <header class="top">
       <strong class="mark">Clouduler</strong>
       <a class="condition" href={linkTo("overview")}>
-        <span class="unseen">Cluster: </span><ConditionBadge status={status} isLost={isLost} lacksQuorum={lacksQuorum} />
+        <span class="unseen">Cluster: </span><ConditionBadge status={status} isLost={isLost} lacksQuorum={lacksQuorum} isPartial={isPartial} />
       </a>
       <span class="node">{node}</span>
       <nav aria-label="Pages">
