@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/cluster/certificate_expiry.h"
 #include "containers/model/health/problem_kinds.h"
 #include "containers/model/network/node_health.h"
 #include "containers/model/schedule/full_disks.h"
@@ -92,16 +93,11 @@ void add_delivery_problems(const Notifications& state, cluster::Problems& found)
 
 cluster::Problems certificate_problems(const std::string& node, const char* use,
                                        core::WallMs ends_ms, core::WallMs now_ms) {
-  constexpr core::WallMs kDayMs = 86'400'000;
-  constexpr core::WallMs kNoticeDays = 14;  // A node renews its own certificate with 30 days left.
-  if (ends_ms - now_ms >= kNoticeDays * kDayMs) return {};
-  const bool has_ended = ends_ms <= now_ms;
-  return {make_problem(has_ended ? problem::kCertificateExpired : problem::kCertificateExpiring,
-                       fmt::format("{}/{}", node, use),
-                       fmt::format("the {} certificate of node {} {}", use, node,
-                                   has_ended ? "has expired"
-                                             : fmt::format("expires within {} days",
-                                                           (ends_ms - now_ms) / kDayMs + 1)))};
+  cluster::Problems found;
+  cluster::check_certificate_expiry(
+      found, {problem::kCertificateExpiring, problem::kCertificateExpired}, node + "/" + use,
+      fmt::format("the {} certificate of node {}", use, node), ends_ms - now_ms);
+  return found;
 }
 
 void mark_lost_services(const State& state, const std::string& stack, cluster::Problems& problems) {
@@ -130,14 +126,18 @@ cluster::Problems host_problems(const State& state) {
   return found;
 }
 
-cluster::Problems cluster_problems(const State& state, core::WallMs now_ms) {
-  cluster::Problems found;
-  add_node_problems(state, found);
-  append(found, host_problems(state));
-  append(found, timing_problems(state.settings, state.stacks));
-  append(found, volume_backup_problems(state, now_ms));
-  add_data_problems(state, found);
-  add_delivery_problems(state.notifications, found);
+ViewProblems cluster_problems(const State& state, core::WallMs now_ms) {
+  const cluster::Problems hosts = host_problems(state);
+  const cluster::Problems timing = timing_problems(state.settings, state.stacks);
+  ViewProblems found;
+  add_node_problems(state, found.all);
+  append(found.all, hosts);
+  append(found.all, timing);
+  append(found.all, volume_backup_problems(state, now_ms));
+  add_data_problems(state, found.all);
+  add_delivery_problems(state.notifications, found.all);
+  for (const cluster::Problem& one : hosts) found.log_warnings.insert(one.warning());
+  for (const cluster::Problem& one : timing) found.log_warnings.insert(one.text);
   return found;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "base/cluster/problem.h"
@@ -10,8 +11,13 @@ namespace container {
 /// The problems with voters, disks, the network and the storage, which the list of nodes warns of.
 cluster::Problems host_problems(const State& state);
 
+struct ViewProblems {
+  cluster::Problems all;
+  std::set<std::string> log_warnings;  // The lines for those that the daemon also logs.
+};
+
 /// All problems that the view shows by itself, except for those of services.
-cluster::Problems cluster_problems(const State& state, core::WallMs now_ms);
+ViewProblems cluster_problems(const State& state, core::WallMs now_ms);
 
 /// Marks those of the stack's `problems` whose service has an instance that has lost its node and
 /// has no new one.

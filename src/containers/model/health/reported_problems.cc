@@ -11,6 +11,7 @@
 #include "base/core/json/json_reader.h"
 #include "base/core/json/message_codec.h"
 #include "base/http/problem_list.h"
+#include "containers/model/health/bounded_line.h"
 #include "containers/model/health/problem_kinds.h"
 #include "containers/model/volumes/volume_placement.h"
 
@@ -32,22 +33,6 @@ bool is_reported_name(std::string_view name) {
          name.find_first_not_of(kAllowed) == std::string_view::npos;
 }
 
-/// Shortens UTF-8 text, and replaces its control characters (C0, DEL and C1).
-std::string reported_line(std::string_view text) {
-  std::string line;
-  for (const char letter : text) {
-    const auto byte = static_cast<unsigned char>(letter);
-    const bool continues = (byte & 0xc0U) == 0x80;
-    if (line.size() >= kMaxReportedTextBytes && !continues) break;
-    if (continues && byte < 0xa0 && line.ends_with('\xc2')) {
-      line.back() = ' ';
-    } else {
-      line += byte < 0x20 || byte == 0x7f ? ' ' : letter;
-    }
-  }
-  return line;
-}
-
 core::Result<cluster::Problems> parse_problem_list(std::string_view output) {
   TRY(const auto json, core::read_json<nlohmann::ordered_json>(output, http::kMaxProblemListBytes));
   TRY(const auto list, core::read_response<http::ProblemList>(json));
@@ -66,8 +51,8 @@ core::Result<cluster::Problems> parse_problem_list(std::string_view output) {
     problems.push_back({.kind = one.kind,
                         .subject = one.subject,
                         .severity = cluster::severity_named(one.severity.text),
-                        .text = reported_line(one.text),
-                        .remedy = reported_line(one.remedy)});
+                        .text = bounded_line(one.text, kMaxReportedTextBytes),
+                        .remedy = bounded_line(one.remedy, kMaxReportedTextBytes)});
   }
   return problems;
 }
@@ -133,7 +118,7 @@ bool is_reporter(const State& state, const InstanceKey& instance) {
 void update_report(ProblemReport& report, std::string_view output, core::WallMs checked_ms) {
   auto found = parse_problem_list(output);
   report.checked_ms = checked_ms;
-  report.error = found ? "" : reported_line(found.error().context);
+  report.error = found ? "" : bounded_line(found.error().context, kMaxReportedTextBytes);
   if (found) report.problems = merge_problems(std::move(*found), report.problems, checked_ms);
 }
 

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "containers/model/compose/syntax/plain_text.h"
+#include "containers/model/health/bounded_line.h"
 #include "containers/model/health/problem_kinds.h"
 
 namespace container {
@@ -27,25 +27,6 @@ bool is_unannounced(const Notifications& state, const cluster::Problem& problem)
 }
 
 }  // namespace
-
-std::string bounded_line(std::string_view text, std::size_t max_bytes) {
-  constexpr std::string_view kCut = "...";
-  const std::size_t limit = text.size() <= max_bytes ? max_bytes : max_bytes - kCut.size();
-  std::string line;
-  while (!text.empty()) {
-    const std::size_t size = compose::character_size(text);
-    if (line.size() + std::max<std::size_t>(size, 1) > limit) return line.append(kCut);
-    if (size == 0) {
-      line += '?';
-    } else if (static_cast<unsigned char>(text[0]) < ' ' || text[0] == '\x7F') {
-      line += ' ';
-    } else {
-      line += text.substr(0, size);
-    }
-    text.remove_prefix(std::max<std::size_t>(size, 1));
-  }
-  return line;
-}
 
 void use_recorded_starts(const Notifications& state, cluster::Problems& problems) {
   for (cluster::Problem& problem : problems) {

@@ -28,9 +28,6 @@ constexpr core::Time kFlapMemory = std::chrono::hours(1);
 /// So that one kind, such as failed services, cannot use up kMaxOpenProblems.
 constexpr std::size_t kMaxOpenProblemsOfKind = 200;
 
-/// One line of valid UTF-8 without control characters. A longer text is cut, and ends with `...`.
-std::string bounded_line(std::string_view text, std::size_t max_bytes);
-
 /// Gives each problem that the cluster has recorded the recorded start time.
 void use_recorded_starts(const Notifications& state, cluster::Problems& problems);
 

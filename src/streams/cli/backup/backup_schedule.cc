@@ -11,6 +11,7 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/process/process.h"
 #include "base/cli/tell.h"
+#include "base/core/backoff.h"
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/duration.h"
 #include "base/core/json/json_reader.h"
@@ -117,7 +118,8 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
   for (const int number : {SIGINT, SIGTERM}) {
     (void)std::signal(number, [](int /*number*/) { is_schedule_stopped() = true; });
   }
-  core::Time retry = kFirstBackupRetry;
+  core::Random random(system_random_number());
+  core::Backoff retries({.first = kFirstBackupRetry, .longest = kMaxBackupRetry}, {});
   std::string cluster;
   for (bool is_first = true; !is_schedule_stopped(); is_first = false) {
     auto next = std::chrono::steady_clock::now() + interval;
@@ -125,8 +127,11 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
     if (is_schedule_stopped()) break;
     TRY_VOID(write_backup_problems(flags, done));
     if (is_first && !done && done.error().code == core::Errc::invalid) return kUsage;
-    if (!done) next = std::chrono::steady_clock::now() + std::min(retry, interval);
-    retry = done ? kFirstBackupRetry : std::min(2 * retry, kMaxBackupRetry);
+    if (done) {
+      retries.reset();
+    } else {
+      next = std::chrono::steady_clock::now() + std::min(retries.next(random), interval);
+    }
     while (!is_schedule_stopped() && std::chrono::steady_clock::now() < next) {
       std::this_thread::sleep_for(kStopCheckInterval);
     }

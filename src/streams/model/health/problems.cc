@@ -8,6 +8,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "base/cluster/certificate_expiry.h"
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/size_unit.h"
 #include "streams/model/backup/backup_rules.h"
@@ -27,7 +28,6 @@ constexpr core::Time kUploadProblemDelay = std::chrono::seconds(30);
 // Heartbeats still fit into a full metadata store, so only a refused command shows that it is full.
 constexpr core::Time kMetadataFullHold = std::chrono::minutes(5);
 constexpr core::WallMs kHourMs = core::WallMs{3'600} * 1'000;
-constexpr core::WallMs kCertificateNoticeMs = kHourMs * 24 * 14;
 
 std::string time_span_text(core::Time time) {
   return core::rounded_duration_text(core::ms_of(time));
@@ -187,14 +187,10 @@ class ProblemSearch {
 
   void check_certificate() {
     if (!seen_.certificate_ends_ms) return;
-    const core::WallMs left_ms = *seen_.certificate_ends_ms - seen_.wall_ms;
-    if (left_ms <= 0) {
-      add_about(problem::kCertificateExpired, seen_.self, "has an expired TLS certificate");
-    } else if (left_ms < kCertificateNoticeMs) {
-      add_about(problem::kCertificateExpiring, seen_.self,
-                "has a TLS certificate that expires in " +
-                    core::rounded_duration_text(static_cast<std::uint64_t>(left_ms)));
-    }
+    const std::string self = std::to_string(raw(seen_.self));
+    cluster::check_certificate_expiry(
+        found_, {problem::kCertificateExpiring, problem::kCertificateExpired}, self,
+        "the TLS certificate of node " + self, *seen_.certificate_ends_ms - seen_.wall_ms);
   }
 
   void check_clock() {

@@ -3,6 +3,7 @@
 
 #include "base/core/encoding/codec.h"
 #include "base/log/entry.h"
+#include "containers/model/health/bounded_line.h"
 #include "containers/model/health/cluster_problems.h"
 #include "containers/model/notifications/problem_watch.h"
 #include "tests/base/support/golden.h"
@@ -204,6 +205,8 @@ TEST_F(NotificationsTest, ManyProblemsOfOneKindHideNoOther) {
 
 TEST_F(NotificationsTest, TextsAreBoundedLinesOfValidUtf8) {
   EXPECT_EQ(bounded_line("a\r\nb\xFF\xC3\xA4", 10), "a  b?\xC3\xA4");
+  EXPECT_EQ(bounded_line("x\xC2\x9By\xC2\xA0", 10), "x y\xC2\xA0");
+  EXPECT_EQ(bounded_line("x\xE2\x80\xAEy\xE2\x80\xACz\xE2\x80\xAF", 20), "x y z\xE2\x80\xAF");
   EXPECT_EQ(bounded_line("ab\xC3\xA4xyz", 6), "ab...");
   Problem large = kLowDisk;
   large.subject = large.text = large.remedy = std::string(5000, 'x');

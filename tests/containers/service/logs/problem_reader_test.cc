@@ -92,7 +92,7 @@ TEST_F(ProblemReaderTest, AMalformedReportIsUnknown) {
 TEST_F(ProblemReaderTest, ReportedTextIsShortenedToOneLine) {
   print(R"({"problems":[{"kind":"k","severity":"new","text":"a\n\u001b\u009bb{})" +
         std::string(1'000, 'x') + R"("}]})");
-  EXPECT_EQ(only_problem(a).text, "shop: a   b{}" + std::string(393, 'x'));
+  EXPECT_EQ(only_problem(a).text, "shop: a   b{}" + std::string(390, 'x') + "...");
   EXPECT_EQ(only_problem(a).severity, cluster::Severity::unknown);
 }
 

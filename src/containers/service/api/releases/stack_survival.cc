@@ -8,11 +8,8 @@
 #include "containers/service/image_survey.h"
 
 namespace drivers {
-namespace {
 
 using container::StatePtr;
-
-}  // namespace
 
 ports::Task<api::Survival> forecast_survival(const ApiCall& call, StatePtr settled,
                                              std::string stack, container::Words unbuilt) {

@@ -11,7 +11,6 @@
 #include "containers/model/health/cluster_problems.h"
 #include "containers/model/health/problem_kinds.h"
 #include "containers/model/notifications/problem_watch.h"
-#include "containers/model/state/timing_warnings.h"
 #include "containers/service/api/json/stack_json.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/node_poll.h"
@@ -132,12 +131,9 @@ void HealthModule::refresh() {
 }
 
 void HealthModule::watch_view(const ApiMoment& moment) {
-  const container::State& view = *moment.view;
   watched_at_ = moment.now;
-  in_view_ = cluster_problems(view, moment.date_ms());
-  std::set<std::string> warnings;
-  for (auto& text : texts_of(timing_problems(view.settings, view.stacks))) warnings.insert(text);
-  for (auto& text : warnings_of(host_problems(view))) warnings.insert(text);
+  auto [found, warnings] = cluster_problems(*moment.view, moment.date_ms());
+  in_view_ = std::move(found);
   for (const cluster::Problem& own : local_) {
     if (own.kind == problem::kConfigIgnored.name) warnings.insert(own.warning());
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/ports/concurrency.h"
+#include "containers/model/health/bounded_line.h"
 #include "containers/service/modules/notifications/webhook_formats.h"
 
 namespace drivers {

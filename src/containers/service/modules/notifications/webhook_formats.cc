@@ -7,7 +7,7 @@
 
 #include "base/core/json/message_codec.h"
 #include "base/drivers/problem_report.h"
-#include "containers/model/notifications/problem_watch.h"
+#include "containers/model/health/bounded_line.h"
 
 namespace drivers {
 namespace {
