@@ -205,6 +205,18 @@ std::vector<std::string> take_trailing_words(std::vector<std::string>& words) {
   return trailing;
 }
 
+/// The `--to=` of `--to= --json`, where CLI11 takes the next flag for the value.
+std::optional<std::string> flag_without_value(const Leaf& leaf,
+                                              const std::vector<std::string>& words) {
+  for (std::size_t i = 0; i + 1 < words.size() && words[i] != "--"; ++i) {
+    const std::string& word = words[i];
+    const bool is_empty = word.starts_with("--") && word.ends_with('=') &&
+                          leaf.values.contains(word.substr(2, word.size() - 3));
+    if (is_empty && words[i + 1].size() > 1 && words[i + 1].starts_with('-')) return word;
+  }
+  return std::nullopt;
+}
+
 std::string value_of(const Leaf& leaf, const std::string& name) {
   const auto separator = leaf.separators.find(name);
   if (separator == leaf.separators.end()) return leaf.values.at(name);
@@ -251,6 +263,9 @@ Parsed parse_command_line(const std::vector<CommandSpec>& commands,
   }
   for (const auto& leaf : tree.leaves) {
     if (!leaf->app->parsed()) continue;
+    if (const auto flag = flag_without_value(*leaf, meant)) {
+      return wrong(*leaf->app, *flag + " has no value");
+    }
     parsed.command = leaf->command;
     parsed.arguments = leaf->arguments;
     parsed.arguments.insert(parsed.arguments.end(), leaf->rest.begin(), leaf->rest.end());

@@ -104,7 +104,7 @@ Flags::Value Flags::find(const FlagSpec& spec, const std::map<std::string, std::
     const auto text = variable.empty() ? std::nullopt : environment(variable);
     if (text) return {*text, variable + "=" + *text, true};
   }
-  return {spec.fallback, "--" + spec.name + " " + spec.fallback};
+  return {spec.fallback, "--" + spec.name + (spec.fallback.empty() ? "" : " ") + spec.fallback};
 }
 
 const Flags::Value& Flags::value(const std::string& name) const {

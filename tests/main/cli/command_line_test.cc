@@ -40,6 +40,12 @@ TEST(CommandLineTest, KafkasUsersAreTokens) {
   EXPECT_EQ(parsed.arguments, std::vector<std::string>{"web"});
 }
 
+TEST(CommandLineTest, AnEmptyValueDoesNotTakeTheNextFlag) {
+  EXPECT_TRUE(refusal({"admin", "backup", "--to=", "--json"})
+                  .starts_with("clouduler admin backup: --to= has no value"));
+  EXPECT_EQ(parse({"admin", "backup", "--to", "", "--json"}).given.at("to"), "");
+}
+
 TEST(CommandLineTest, ASwitchTakesNoValue) {
   const Parsed parsed = parse({"serve", "--no-kafka", "--listen=127.0.0.1:0"});
   ASSERT_NE(parsed.command, nullptr);
