@@ -27,6 +27,12 @@ void LocalNode::log(const std::string& line) const {
   context_.log_line(line);
 }
 
+void LocalNode::suspect_object(std::string_view name) const {
+  const auto object = stream::data_object_of(cluster(), name);
+  if (!object || view()->objects.find(object->id) == nullptr) return;
+  context_.blocks.damaged().suspects().insert(object->id);
+}
+
 ports::Task<core::Result<void>> LocalNode::make_durable() const {
   return context_.make_durable();
 }

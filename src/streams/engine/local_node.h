@@ -2,6 +2,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <string>
+#include <string_view>
 
 #include "base/core/identity.h"
 #include "base/core/plausible_time.h"
@@ -58,6 +59,9 @@ class LocalNode {
   bool holds_lease() const;
   /// Writes a line to the server log.
   void log(const std::string& line) const;
+
+  /// Makes this node read a data object soon, so that it reports any damage. Ignores other names.
+  void suspect_object(std::string_view name) const;
 
   /// Call before acknowledging a command whose effect must survive the loss of the command log.
   ports::Task<core::Result<void>> make_durable() const;

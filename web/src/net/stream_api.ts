@@ -168,6 +168,7 @@ export interface EnableCompactionRequest {
 
 export interface EndBackupRequest {
   completed?: StoredBackup
+  damaged_objects?: string[]
 }
 
 export interface ErasureProgress {

@@ -22,11 +22,14 @@ AdminTask report_problems(AdminCall& call) {
     problems = problems_of(status->condition);
   } else {
     add(problems, stream::problem::kClusterUnreachable, "",
-        "no stream node returned a status: " + status.error().context);
+        "the status of the stream nodes is unavailable: " + status.error().context);
     // A node that refuses this request may well serve its clients.
     const bool has_response =
         status.error().status != 0 || status.error().code == core::Errc::conflict;
-    if (has_response) problems.back().severity = cluster::Severity::unknown;
+    if (has_response) {
+      problems.back().severity = cluster::Severity::unknown;
+      problems.back().remedy = "check the URLs, the access token and the nodes' release";
+    }
   }
   co_return finish(call.command, print(problem_list_line(problems)));
 }

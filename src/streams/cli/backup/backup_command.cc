@@ -52,10 +52,12 @@ ports::Task<void> release_backup(drivers::BackupAttempts& attempts, Watchdog& wa
 }
 
 ports::Task<core::Result<int>> make_backup(const RepositoryCall& call, Endpoints nodes,
-                                           drivers::ObjectTransferOptions transfer) {
+                                           drivers::ObjectTransferOptions transfer,
+                                           std::string only_cluster) {
   core::Random random(system_random_number());
   drivers::BackupClientSetup setup = backup_client_setup(call, nodes, random);
   setup.transfer = call.watched(std::move(transfer));
+  setup.only_cluster = std::move(only_cluster);
   drivers::BackupAttempts attempts(std::move(setup), call.location);
   call.watchdog.before_exit(
       [&] { ports::spawn(call.executor, release_backup(attempts, call.watchdog)); });
@@ -74,6 +76,8 @@ std::vector<FlagSpec> single_backup_flags() {
       {{"to", "URL", "",
         "Backup repository, created if necessary: a directory on this machine, file://DIR "
         "or s3://BUCKET/PREFIX (required)"},
+       without_variable(
+           {"only-cluster", "IDENTITY", "", "Fail unless the nodes are of this cluster"}),
        rate_limit_flag("32MiB"),
        progress_timeout_flag("2m")});
 }
@@ -87,8 +91,10 @@ int run_admin_backup(const Invocation& invocation) {
   if (!nodes) return complain(kBackupCommand, nodes.error());
   const auto transfer = transfer_options(invocation.flags, "copied");
   if (!transfer) return complain(kBackupCommand, transfer.error());
+  const auto only_cluster = typed_cluster_identity(invocation.flags, "only-cluster");
+  if (!only_cluster) return complain(kBackupCommand, only_cluster.error());
   const RepositoryWork work = [&](const RepositoryCall& call) {
-    return make_backup(call, *nodes, *transfer);
+    return make_backup(call, *nodes, *transfer, *only_cluster);
   };
   return run_on_repository(kBackupCommand, invocation.flags, RepositoryAccess::create, work);
 }

@@ -64,25 +64,21 @@ core::Result<void> back_up_and_prune(const Flags& flags, const std::vector<FlagS
   std::vector<std::string> backup{"backup", "--json"};
   for (const FlagSpec& spec : specs) {
     if (!flags.is_typed(spec.name) || spec.name == "json") continue;
-    backup.push_back("--" + spec.name + (spec.value.empty() ? "" : "=" + flags.text(spec.name)));
+    backup.push_back("--" + spec.name);
+    if (!spec.value.empty()) backup.push_back(flags.text(spec.name));
+  }
+  if (!cluster.empty() && !flags.is_typed("only-cluster")) {
+    backup.push_back("--only-cluster=" + cluster);
   }
   TRY(const std::string output, run_backup_step(backup));
   TRY(const auto written,
       core::read_response<ScheduledBackup>(core::json_or_null<nlohmann::ordered_json>(output)));
-  if (cluster.empty()) cluster = written.cluster;
-  if (cluster != written.cluster) {
-    const std::string text =
-        "the backup is of cluster " + written.cluster + " instead of " + cluster +
-        "; correct --admin-endpoint, or restart this command if the cluster was restored";
-    tell("{}\n", text);
-    return core::fail(core::Errc::conflict, text);
-  }
+  cluster = written.cluster;
   if (!flags.is_set("prune-older-than")) return {};
   // The prune would otherwise read --keep and --timeout from the environment.
-  TRY_VOID(
-      run_backup_step({"prune-backups", "--json", "--from=" + flags.text("to"), "--keep=1",
-                       "--timeout=" + flags.text("timeout"), "--only-cluster=" + written.cluster,
-                       "--older-than=" + flags.text("prune-older-than")}));
+  TRY_VOID(run_backup_step({"prune-backups", "--json", "--from=" + flags.text("to"), "--keep=1",
+                            "--timeout=" + flags.text("timeout"), "--only-cluster=" + cluster,
+                            "--older-than=" + flags.text("prune-older-than")}));
   return {};
 }
 
@@ -90,8 +86,9 @@ core::Result<void> write_backup_problems(const Flags& flags, const core::Result<
   if (!flags.is_set("problems-file")) return {};
   cluster::Problems problems;
   if (!done) {
-    problems.push_back(make_problem(stream::problem::kBackupFailing, "",
-                                    "the scheduled backup failed: " + done.error().context));
+    problems.push_back(
+        make_problem(stream::problem::kBackupFailing, "",
+                     "the scheduled backup or its prune failed: " + done.error().context));
   }
   const std::filesystem::path path = std::filesystem::path(".") / flags.text("problems-file");
   std::error_code error;
@@ -107,8 +104,9 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
   }
   TRY(const core::Time interval, flags.seconds("every", std::chrono::seconds(1)));
   if (flags.is_set("prune-older-than") &&
-      !core::parse_duration_ms(flags.text("prune-older-than"))) {
-    return flags.refuse("prune-older-than", "must be a duration such as 12h or 30d");
+      core::parse_duration_ms(flags.text("prune-older-than")).value_or(0) == 0) {
+    return flags.refuse("prune-older-than",
+                        "must be a duration such as 12h or 30d; omit it to keep all backups");
   }
   // A failure from before a restart stays until a backup succeeds.
   if (std::error_code error; !std::filesystem::exists(flags.text("problems-file"), error)) {
@@ -130,7 +128,9 @@ core::Result<int> repeat_backups(const Flags& flags, const std::vector<FlagSpec>
     if (done) {
       retries.reset();
     } else {
-      next = std::chrono::steady_clock::now() + std::min(retries.next(random), interval);
+      const core::Time delay = std::min(retries.next(random), interval);
+      tell("retrying in {}\n", core::rounded_duration_text(core::ms_of(delay)));
+      next = std::chrono::steady_clock::now() + delay;
     }
     while (!is_schedule_stopped() && std::chrono::steady_clock::now() < next) {
       std::this_thread::sleep_for(kStopCheckInterval);

@@ -162,6 +162,16 @@ FlagSpec progress_timeout_flag(std::string fallback) {
           "Time without progress after which the command fails; 0 means no limit and no retry"};
 }
 
+core::Result<std::string> typed_cluster_identity(const Flags& flags, const std::string& flag) {
+  if (!flags.is_typed(flag)) return "";
+  if (flags.text(flag).size() == core::text_of(core::ClusterIdentity{}).size()) {
+    return flags.text(flag);
+  }
+  return flags.refuse(flag,
+                      "must be a cluster identity of 32 hexadecimal digits; list them with "
+                      "`clouduler admin backups --from URL`");
+}
+
 core::Result<std::string> chosen_backup(const Flags& flags) {
   const std::string& id = flags.text("backup");
   if (!flags.is_set("backup") || stream::is_backup_id(id)) return id;

@@ -26,6 +26,9 @@ FlagSpec rate_limit_flag(std::string fallback);
 /// The value of --backup; empty if it is not set.
 core::Result<std::string> chosen_backup(const Flags& flags);
 
+/// Empty if the flag is not on the command line.
+core::Result<std::string> typed_cluster_identity(const Flags& flags, const std::string& flag);
+
 /// The value of --rate-limit, with progress lines that begin with `verb`.
 core::Result<drivers::ObjectTransferOptions> transfer_options(const Flags& flags, std::string verb);
 

@@ -133,17 +133,6 @@ int run_verify_backup(const Invocation& invocation) {
   return run_on_repository(kVerifyBackupCommand, invocation.flags, RepositoryAccess::read, work);
 }
 
-/// Empty if the flag is not on the command line.
-core::Result<std::string> typed_cluster_identity(const Flags& flags, const std::string& flag) {
-  if (!flags.is_typed(flag)) return "";
-  if (flags.text(flag).size() == core::text_of(core::ClusterIdentity{}).size()) {
-    return flags.text(flag);
-  }
-  return flags.refuse(flag,
-                      "must be a cluster identity of 32 hexadecimal digits; list them with "
-                      "`clouduler admin backups --from URL`");
-}
-
 core::Result<drivers::PruneRequest> parse_prune_request(const Flags& flags) {
   // `clouduler verify` also reads CLOUDULER_KEEP, with another meaning.
   const bool has_limit = flags.is_typed("keep") || flags.is_set("older-than");

@@ -387,7 +387,8 @@ void StreamNode::make_admin() {
     if (kafka_handler_) add_kafka_samples(samples, *kafka_handler_, listeners_.kafka_stats());
   };
   admin.begin_fsck = [this] {
-    fsck_ = std::make_unique<OnlineFsck>(logic_.get_executor(), *log_, options_);
+    const auto suspect = [this](const std::string& name) { node_->engine()->suspect_object(name); };
+    fsck_ = std::make_unique<OnlineFsck>(logic_.get_executor(), *log_, options_, suspect);
   };
   admin.fsck = [this] { return fsck_ ? fsck_->facts() : admin::StorageCheck(); };
   if (const adapters::CertificateFiles* certificate = listeners_.certificate()) {

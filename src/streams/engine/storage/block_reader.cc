@@ -8,6 +8,8 @@
 #include "base/core/encoding/crc32c.h"
 #include "base/drivers/slice.h"
 #include "base/ports/concurrency.h"
+#include "streams/engine/audit/damage.h"
+#include "streams/model/loss/object_damage.h"
 
 namespace drivers {
 namespace {
@@ -250,6 +252,25 @@ ports::Task<void> BlockReader::recheck(core::ObjectId object) {
     const core::Result<CachedPtr> part = co_await load->result();
     if (!part) co_return;
   }
+}
+
+ports::Task<bool> BlockReader::examine(core::ObjectId object,
+                                       std::vector<stream::StreamExtent> extents) {
+  const core::Result<CachedPtr> index = co_await loader_.load_index(object);
+  if (!index) co_return is_damage(index.error());
+  std::vector<BlockLoader::LoadPtr> loads;
+  for (const stream::StreamExtent& live : extents) {
+    for (const stream::BlockInfo& block : stream::blocks_of(*(*index)->index, live)) {
+      loads.push_back(loader_.load({object, live.stream, {&block, 1}}, LoadReason::uncached));
+    }
+  }
+  bool is_complete = true;
+  for (BlockLoader::LoadPtr& load : loads) {
+    const core::Result<CachedPtr> part = co_await load->result();
+    is_complete = is_complete && (part || is_damage(part.error()));
+    load.reset();
+  }
+  co_return is_complete;
 }
 
 void BlockReader::forget_unread(core::Time now) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "streams/engine/storage/block_loader.h"
+#include "streams/model/loss/lost_records.h"
 #include "streams/model/plan/read_plan.h"
 #include "streams/model/request.h"
 
@@ -50,6 +51,9 @@ class BlockReader {
 
   /// Reads the parts of an object that damaged() lists from the store, until one fails again.
   ports::Task<void> recheck(core::ObjectId object);
+  /// Reads the index and the blocks of `extents` from the store, which adds their damage to
+  /// damaged(). Returns false if an outage has prevented that.
+  ports::Task<bool> examine(core::ObjectId object, std::vector<stream::StreamExtent> extents);
 
   /// Call about once a second. Releases the memory of readers that have left.
   void forget_unread(core::Time now);

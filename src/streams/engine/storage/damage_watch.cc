@@ -35,10 +35,22 @@ std::set<core::ObjectId> damaged_objects(const EngineContext& context) {
 }
 
 ports::Task<void> DamageWatch::pass() {
+  co_await examine_suspect();
   forget_unneeded();
   report_new();
   co_await recheck_some();
   if (std::exchange(has_repair_, false)) co_await reload_producers();
+}
+
+/// Takes one object in each pass, because it reads all of its live records.
+ports::Task<void> DamageWatch::examine_suspect() {
+  std::set<core::ObjectId>& suspects = context_.blocks.damaged().suspects();
+  if (suspects.empty()) co_return;
+  const core::ObjectId id = *suspects.begin();
+  std::vector<stream::StreamExtent> live = stream::live_extents(*context_.view())[id];
+  bool is_done = live.empty();
+  if (!is_done) is_done = co_await context_.blocks.examine(id, std::move(live));
+  if (is_done) suspects.erase(id);
 }
 
 /// Damage ends without a repair when its records are deleted, trimmed or abandoned.

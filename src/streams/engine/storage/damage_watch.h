@@ -23,6 +23,7 @@ class DamageWatch {
     std::uint64_t live_bytes = 0;  // Falls when a repair moves extents to another object.
   };
 
+  ports::Task<void> examine_suspect();
   void forget_unneeded();
   void report_new();
   ports::Task<void> recheck_some();

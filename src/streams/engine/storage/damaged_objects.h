@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/core/result.h"
@@ -37,6 +38,9 @@ class DamagedObjects {
   void clear(core::ObjectId object, const Part& part);
   void forget(core::ObjectId object) { objects_.erase(object); }
 
+  /// The objects that fsck or a backup has found damaged, and that DamageWatch has yet to read.
+  std::set<core::ObjectId>& suspects() { return suspects_; }
+
   const std::map<core::ObjectId, Damage>& all() const { return objects_; }
   const Damage* find(core::ObjectId object) const;
   /// Whether a record of a stream's extent is known to be unreadable. False for a lost extent.
@@ -44,6 +48,7 @@ class DamagedObjects {
 
  private:
   std::map<core::ObjectId, Damage> objects_;
+  std::set<core::ObjectId> suspects_;
 };
 
 }  // namespace drivers

@@ -116,7 +116,7 @@ BytesTask post_object(BackupCoordinator& backups, core::Index backup,
 
 ports::Task<core::Result<void>> post_end(AdminParts& parts, const JsonRequest& request,
                                          admin::EndBackupRequest body) {
-  return parts.backups->end(backup_in(request), std::move(body.completed));
+  return parts.backups->end(backup_in(request), std::move(body));
 }
 
 BytesTask post_scan(BackupCoordinator& backups, core::Index /*backup*/,
@@ -173,7 +173,8 @@ AdminSection backup_section() {
      {.errors = kBackupErrors}},
     {http::kPost, "/admin/backups/{backup:int}/end", http::kAdmin, kMaxBackupBody,
      typed<post_end>(),
-     "Ends the backup, or abandons it if `completed` is missing. `id` has at most 128 bytes.",
+     "Ends the backup, or abandons it if `completed` is missing. `id` has at most 128 bytes. "
+     "The node checks the `damaged_objects` itself.",
      {.errors = kBackupErrors}},
   }};
   // clang-format on

@@ -94,9 +94,9 @@ class ProblemSearch {
 
   void add_failure(const problem::Kind& kind, const char* action,
                    const std::optional<core::Error>& error) {
-    add_about(
-        kind, seen_.self,
-        fmt::format("cannot {}: {}", action, error ? error->context : "there is no response"));
+    add_about(kind, seen_.self,
+              fmt::format("cannot {}: {}", action,
+                          error ? error->context : "a request hangs or is being retried"));
   }
 
   void check_node(core::NodeId id, const cluster::NodeRow& row) {

@@ -49,9 +49,8 @@ class BackupCoordinator {
   /// or too short.
   ports::Task<core::Result<core::Bytes>> read_object(core::Index backup, core::ObjectId object,
                                                      std::uint64_t position, std::uint64_t length);
-  /// Records the backup as completed, or abandons it if `stored` is empty. May be repeated.
-  ports::Task<core::Result<void>> end(core::Index backup,
-                                      std::optional<admin::StoredBackup> stored);
+  /// Records the backup as completed, or abandons it without `completed`. May be repeated.
+  ports::Task<core::Result<void>> end(core::Index backup, admin::EndBackupRequest request);
 
   /// Returns the repairer for one request. `run` expires the uploads that the request leaves.
   ObjectRepairer& repairer();

@@ -200,7 +200,11 @@ ports::Task<core::Result<core::Bytes>> BackupCoordinator::read_object(core::Inde
 }
 
 ports::Task<core::Result<void>> BackupCoordinator::end(core::Index backup,
-                                                       std::optional<admin::StoredBackup> stored) {
+                                                       admin::EndBackupRequest request) {
+  if (request.damaged_objects) {
+    for (const std::string& name : *request.damaged_objects) local_.suspect_object(name);
+  }
+  const std::optional<admin::StoredBackup>& stored = request.completed;
   if (!stored) {
     const stream::RunningBackup* running = stream::find_running_backup(*view(), backup);
     if (running != nullptr && running->coordinator != local_.life()) CO_TRY_VOID(use(backup));

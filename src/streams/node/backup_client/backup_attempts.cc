@@ -48,7 +48,7 @@ bool BackupAttempts::may_retry(const core::Error& error, std::size_t attempts) {
 ports::Task<void> BackupAttempts::stop() {
   is_stopped_ = true;
   const std::shared_ptr<BackupSession> session = session_;
-  if (session) (void)co_await session->end(std::nullopt);
+  if (session) (void)co_await session->end(std::nullopt, std::vector<stream::RepositoryProblem>());
 }
 
 ports::Task<core::Result<WrittenBackup>> BackupAttempts::run_attempt(std::size_t node) {
@@ -56,7 +56,9 @@ ports::Task<core::Result<WrittenBackup>> BackupAttempts::run_attempt(std::size_t
   auto written = co_await copy();
   std::optional<stream::BackupSummary> completed;
   if (written && !written->summary.is_partial) completed = written->summary;
-  const auto ended = co_await session_->end(completed);
+  std::vector<stream::RepositoryProblem> damaged;
+  if (written) damaged = written->damaged;
+  const auto ended = co_await session_->end(completed, std::move(damaged));
   if (completed && !ended) {
     setup_.on_notice(
         "warning: the backup is complete, but the cluster could not record it, so its backup age "
@@ -72,6 +74,7 @@ ports::Task<core::Result<WrittenBackup>> BackupAttempts::copy() {
   const core::Time cut_deadline = std::max(deadline_, began + least_wait);
   CO_TRY(BackupInput input, co_await session_->begin(location_, run_, skips_wals_, cut_deadline));
   input.random = setup_.random.next();
+  input.only_cluster = setup_.only_cluster;
   ObjectTransferOptions limits = setup_.transfer;
   limits.on_progress = [this, began](const TransferProgress& progress) {
     note_copies(progress, began);

@@ -20,6 +20,7 @@ struct BackupClientSetup {
   core::Random& random;
   core::Time timeout{};  // Without progress. 0: a failure is not retried.
   ObjectTransferOptions transfer{};
+  std::string only_cluster{};  // See BackupInput.
   std::function<void()> on_progress = [] {};
   std::function<void(const std::string&)> on_notice = [](const std::string&) {};
 };

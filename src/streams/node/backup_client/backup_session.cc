@@ -142,11 +142,16 @@ Task<void> BackupSession::keep_renewing(std::shared_ptr<BackupSession> self) {
   }
 }
 
-Task<core::Result<void>> BackupSession::end(std::optional<stream::BackupSummary> completed) {
+Task<core::Result<void>> BackupSession::end(std::optional<stream::BackupSummary> completed,
+                                            std::vector<stream::RepositoryProblem> damaged) {
+  constexpr std::size_t kMaxNamedObjects = 32;  // The body must fit into 8 KiB.
   has_ended_ = true;
   if (backup_ == 0) co_return core::Result<void>();
   admin::EndBackupRequest request;
   if (completed) request.completed = {.id = completed->id, .bytes = completed->bytes};
+  damaged.resize(std::min(damaged.size(), kMaxNamedObjects));
+  if (!damaged.empty()) request.damaged_objects.emplace();
+  for (const auto& [name, reason] : damaged) request.damaged_objects->push_back(name);
   const ApiJson body = core::json_of(request);
   const std::string action = "end";
   CO_TRY_VOID(co_await post(action, body));

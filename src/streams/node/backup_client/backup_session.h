@@ -28,8 +28,10 @@ class BackupSession : public std::enable_shared_from_this<BackupSession> {
   ports::Task<core::Result<BackupInput>> begin(std::string location, std::uint64_t run,
                                                bool skips_wals, core::Time deadline);
 
-  /// Lets the cluster resume garbage collection, and records `completed` if it is set.
-  ports::Task<core::Result<void>> end(std::optional<stream::BackupSummary> completed);
+  /// Lets the cluster resume garbage collection, and records `completed` if it is set. The node
+  /// learns of the first `damaged` objects.
+  ports::Task<core::Result<void>> end(std::optional<stream::BackupSummary> completed,
+                                      std::vector<stream::RepositoryProblem> damaged);
 
   /// Whether the node has responded to any request.
   bool has_reached_node() const { return routes_.client().has_reached_node(); }

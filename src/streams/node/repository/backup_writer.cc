@@ -112,6 +112,13 @@ class BackupWriter {
     std::string snapshot = stream::encode_string_list(input_.snapshot);
     CO_TRY(view_, stream::decode_snapshot(input_.snapshot));
     input_.snapshot.clear();
+    const std::string cluster = core::text_of(view_.nodes.cluster.identity);
+    if (!input_.only_cluster.empty() && cluster != input_.only_cluster) {
+      co_return core::fail(
+          Errc::conflict,
+          "the node is of cluster " + cluster + " instead of " + input_.only_cluster,
+          "correct --admin-endpoint, or after a restore start the command anew");
+    }
     manifest_ = draft_manifest(input_, view_, snapshot);
     // Readers use a binary search.
     CHECK(std::ranges::is_sorted(manifest_.objects, {}, &stream::ManifestObject::id));

@@ -21,6 +21,7 @@ struct BackupInput {
       read;
   std::uint64_t random = 0;                 // Drawn for each attempt.
   std::vector<core::StreamId> truncated{};  // See BackupCut::is_truncated.
+  std::string only_cluster{};               // The expected identity; empty: any.
 };
 
 struct WrittenBackup {
@@ -36,7 +37,8 @@ struct WrittenBackup {
 /// Writes one backup. It can be killed at any point, and the next backup reuses its copies.
 /// The backup is partial if the source has unreadable records.
 ///
-/// conflict: a newer backup or a prune has abandoned this backup.
+/// conflict: a newer backup or a prune has abandoned this backup, or the cluster is not the
+/// expected one.
 ports::Task<core::Result<WrittenBackup>> write_backup(BackupRepository& repository,
                                                       ObjectTransfer& transfer, BackupInput input);
 

@@ -85,6 +85,7 @@ struct StoredBackup {
 struct EndBackupRequest {
   static constexpr bool kIgnoresUnknownFields = true;
   std::optional<StoredBackup> completed{};
+  std::optional<std::vector<std::string>> damaged_objects{};
 };
 
 struct RepairScanRequest {

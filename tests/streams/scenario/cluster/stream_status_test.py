@@ -3,11 +3,13 @@ import json
 import re
 import subprocess
 
+import pytest
 import requests
-from online_backup_test import CLI_ENV, admin, run
+from online_backup_test import CLI_ENV, admin, files_of, run
 
 from cluster import append, cluster, create  # noqa: F401
 from conftest import BINARY, ROOT, free_port, wait_for
+from fixed_json import fixed_json
 from s3_server import ENV, S3Server
 
 
@@ -119,6 +121,32 @@ def test_the_nodes_of_two_clusters_are_not_taken_for_one(node, cluster, tmp_path
             wait_for("the failure", lambda: "instead of" in report.read_text())
         finally:
             schedule.terminate()
+    assert admin("backups", "--admin-endpoint", other.admin_url)["completed"] == []
+    assert len({one["cluster"] for one in admin("backups", "--from", tmp_path / "backup")["backups"]}) == 1
+
+
+@pytest.mark.parametrize("finder", ["fsck", "backup"])
+def test_corruption_that_no_client_reads_is_a_problem_until_its_repair(node, tmp_path, finder):
+    assert create(node, "a", data="precious " * 100) == 201
+    admin("backup", "--admin-endpoint", node.admin_url, "--to", tmp_path / "good")
+    path, = files_of(node.dir / "data/objects/data")
+    path.write_bytes(path.read_bytes().replace(b"precious", b"worthles", 1))
+    words = ("fsck", "--online") if finder == "fsck" else ("admin", "backup", "--to", tmp_path / "partial")
+    run(*words, "--admin-endpoint", node.admin_url, status=1)
+    wait_for("the problem", lambda: problems(node) == {f"data-corrupt:{status(node)['node']}"})
+    admin("repair", "--admin-endpoint", node.admin_url, "--from", tmp_path / "good")
+    wait_for("its end", lambda: not problems(node))
+
+
+def test_a_merged_problem_has_the_text_of_its_node_and_the_earliest_start():
+    def response(node, since, text):
+        problem = {"id": "wal-failing:2", "kind": "wal-failing", "severity": "critical", "subject": "2", "remedy": "",
+                   "since": f"2027-01-01T00:00:{since}.000Z", "text": text}
+        return {"state": "critical", "problems": [problem], "cluster": "c", "identity": "1", "node": node, "nodes": []}
+
+    with fixed_json(response(1, 10, "stalled")) as first, fixed_json(response(2, 30, "Permission denied")) as second:
+        merged, = json.loads(run("status", "--json", "--admin-endpoint", f"{first},{second}", status=2).stdout)["problems"]
+    assert (merged["text"], merged["since"]) == ("Permission denied", "2027-01-01T00:00:10.000Z")
 
 
 def test_a_refused_first_backup_is_in_the_problems_file(node, tmp_path):
@@ -131,7 +159,8 @@ def test_a_refused_first_backup_is_in_the_problems_file(node, tmp_path):
 def test_a_schedule_with_invalid_flags_ends_at_once(tmp_path):
     for flags, text in ((["--every=1h"], "--to is required"), (["--to", tmp_path, "--every=0"], "--every"),
                         (["--to", tmp_path, "--prune-older-than=1d"], "need --every"),
-                        (["--to", tmp_path, "--every=1h", "--prune-older-than=old"], "must be a duration")):
+                        (["--to", tmp_path, "--every=1h", "--prune-older-than=old"], "must be a duration"),
+                        (["--to", tmp_path, "--every=1h", "--prune-older-than=0"], "omit it to keep all")):
         assert text in run("admin", "backup", *flags, status=2).stderr
 
 

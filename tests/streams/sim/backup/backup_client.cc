@@ -36,7 +36,8 @@ ports::Task<core::Result<std::vector<std::string>>> snapshot_of(Coordinator& coo
 
 ports::Task<core::Result<bool>> complete_backup(Coordinator& coordinator, core::Index backup) {
   const admin::StoredBackup stored{std::to_string(raw(backup)), 1};
-  CO_TRY_VOID(co_await coordinator.end(backup, stored));
+  const admin::EndBackupRequest request{.completed = stored};
+  CO_TRY_VOID(co_await coordinator.end(backup, request));
   co_return true;
 }
 

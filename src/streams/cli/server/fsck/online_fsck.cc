@@ -1,6 +1,7 @@
 #include "streams/cli/server/fsck/online_fsck.h"
 
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -64,8 +65,8 @@ struct OnlineFsck::Look {
 };
 
 OnlineFsck::OnlineFsck(asio::any_io_executor logic, ports::CommandLog& log,
-                       const ServeOptions& options)
-    : logic_(std::move(logic)), log_(log), options_(options) {
+                       const ServeOptions& options, OnDamage on_damage)
+    : logic_(std::move(logic)), log_(log), options_(options), on_damage_(std::move(on_damage)) {
   facts_.running = true;
   thread_ = std::thread([this] { run(); });
 }
@@ -104,6 +105,8 @@ OnlineFsck::Look OnlineFsck::look(const drivers::SeenDamage* before) {
     }
     if (one.is_damage) found.damage.add(one);
     if (found.lines.size() == kMostFindings) return {};
+    if (one.is_damage && before != nullptr)
+      asio::post(logic_, std::bind_front(on_damage_, one.place));
     found.lines.push_back(line_of(one));
     found.lines.back().pop_back();  // The end of the line.
     return {};

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
+#include <functional>
 #include <list>
 #include <memory>
 #include <mutex>
@@ -19,9 +20,12 @@ namespace app {
 /// state has.
 class OnlineFsck {
  public:
+  /// Gets the place of a confirmed finding, such as the name of an object, on the logic thread.
+  using OnDamage = std::function<void(const std::string& place)>;
+
   /// Begins at once.
   OnlineFsck(ports::asio::any_io_executor logic, ports::CommandLog& log,
-             const ServeOptions& options);
+             const ServeOptions& options, OnDamage on_damage);
   OnlineFsck(const OnlineFsck&) = delete;
   OnlineFsck& operator=(const OnlineFsck&) = delete;
   ~OnlineFsck();
@@ -40,6 +44,7 @@ class OnlineFsck {
   const ports::asio::any_io_executor logic_;
   ports::CommandLog& log_;
   const ServeOptions options_;
+  const OnDamage on_damage_;
   std::atomic<bool> is_given_up_ = false;
   mutable std::mutex mutex_;
   admin::StorageCheck facts_;  // Guarded by mutex_.
