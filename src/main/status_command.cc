@@ -1,10 +1,14 @@
 #include "main/status_command.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
+#include <span>
 #include <string>
+#include <string_view>
 
 #include "base/cli/client/admin_call.h"
 #include "base/cli/client/admin_table.h"
@@ -22,6 +26,8 @@ constexpr int kStatusUnknown = 3;
 constexpr std::size_t kMaxProblemsOfKind = 3;
 constexpr std::size_t kMaxNamedProblems = 6;
 constexpr std::size_t kMaxStatusStacks = 12;
+constexpr std::array<std::string_view, 6> kStatesByAttention{"failed",      "degraded", "unknown",
+                                                             "progressing", "up",       "stopped"};
 
 /// The convention of Nagios plugins, which most monitoring systems follow.
 int monitoring_status(const http::Condition& condition) {
@@ -35,6 +41,7 @@ std::string problem_lines(const http::Problem& problem) {
   if (problem.since && problem.severity != "notice") {
     text += fmt::format(" (since {}Z)", problem.since->substr(0, problem.since->find('.')));
   }
+  if (problem.remedy.empty()) return text + "\n";
   return text + fmt::format("\n{:<10}remedy: {}\n", "", printable_line(problem.remedy));
 }
 
@@ -42,29 +49,32 @@ std::string problem_lines(const http::Problem& problem) {
 /// unhealthy cluster.
 std::string problems_text(const http::Condition& condition, bool shows_all) {
   std::map<std::string, std::size_t> counts;
-  std::map<std::string, std::vector<std::string>> named;  // By severity.
   std::string text;
-  for (const http::Problem& problem : condition.problems) {
-    const bool is_minor = problem.severity == "notice" && condition.state != "ok";
-    if (shows_all || (!is_minor && ++counts[problem.kind] <= kMaxProblemsOfKind)) {
-      text += problem_lines(problem);
-    } else {
-      named[problem.severity.text].push_back(printable_line(problem.id));
+  for (const std::string severity : {"critical", "warning", "unknown", "notice"}) {
+    const bool is_minor = severity == "notice" && condition.state != "ok";
+    std::vector<std::string> named;
+    for (const http::Problem& problem : condition.problems) {
+      if (name_of(cluster::severity_named(problem.severity.text)) != severity) continue;
+      if (shows_all || (!is_minor && ++counts[problem.kind] <= kMaxProblemsOfKind)) {
+        text += problem_lines(problem);
+      } else {
+        named.push_back(printable_line(problem.id));
+      }
     }
-  }
-  for (const char* severity : {"critical", "warning", "unknown", "notice"}) {
-    if (!named.contains(severity)) continue;
+    if (named.empty()) continue;
     text += fmt::format("{:<10}see --all for {}\n", severity,
-                        container::short_list(named[severity], kMaxNamedProblems));
+                        container::short_list(named, kMaxNamedProblems));
   }
   return text.empty() ? "no problems\n" : text;
 }
 
 std::string stacks_text(std::vector<api::StackOverview> stacks, bool shows_all) {
   if (stacks.empty()) return "";
-  std::ranges::stable_sort(stacks, {}, [](const api::StackOverview& stack) {
-    return stack.verdict.state == "up" || stack.verdict.state == "stopped";
-  });
+  const auto attention = [](const api::StackOverview& stack) {
+    return std::ranges::find(kStatesByAttention, stack.verdict.state.text) -
+           kStatesByAttention.begin();
+  };
+  std::ranges::stable_sort(stacks, {}, attention);
   ApiJson rows = ApiJson::array();
   for (const api::StackOverview& stack : stacks) {
     if (!shows_all && rows.size() == kMaxStatusStacks) break;
@@ -73,9 +83,16 @@ std::string stacks_text(std::vector<api::StackOverview> stacks, bool shows_all) 
                     {"state", stack.verdict.state.text},
                     {"up", fmt::format("{}/{}", up, stack.instance_count)}});
   }
-  const std::size_t rest = stacks.size() - rows.size();
-  return "\n" + admin_table(rows) +
-         (rest == 0 ? "" : fmt::format("`clouduler stack ls` lists {} more\n", rest));
+  const auto rest = std::span(stacks).subspan(rows.size());
+  std::vector<std::string> totals;
+  for (const std::string_view state : kStatesByAttention) {
+    const auto count = std::ranges::count_if(
+        rest, [state](const api::StackOverview& one) { return one.verdict.state.text == state; });
+    if (count > 0) totals.push_back(fmt::format("{} {}", count, state));
+  }
+  if (rest.empty()) return "\n" + admin_table(rows);
+  return fmt::format("\n{}`clouduler stack ls` lists {} more: {}\n", admin_table(rows), rest.size(),
+                     fmt::join(totals, ", "));
 }
 
 std::string status_text(const Reply<api::Status>& status, bool shows_all) {

@@ -100,6 +100,18 @@ cluster::Problems certificate_problems(const std::string& node, const char* use,
   return found;
 }
 
+cluster::Problems paused_container_problems(const std::string& node,
+                                            const std::vector<Found>& containers) {
+  cluster::Problems found;
+  for (const Found& one : containers) {
+    const InstanceKey& key = one.run.instance;
+    if (!one.is_paused || key.stack.empty()) continue;
+    add(found, problem::kServicePaused, key.stack + "." + key.service,
+        fmt::format("the container of {} is paused on node {}", text_of(key), node));
+  }
+  return found;
+}
+
 void mark_lost_services(const State& state, const std::string& stack, cluster::Problems& problems) {
   if (problems.empty() || !has_node_down(state)) return;
   for (const auto& [key, row] : stack_instances(state, stack)) {

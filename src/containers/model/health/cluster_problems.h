@@ -2,8 +2,10 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/cluster/problem.h"
+#include "containers/model/reconcile/found.h"
 #include "containers/model/state/state.h"
 
 namespace container {
@@ -26,6 +28,9 @@ void mark_lost_services(const State& state, const std::string& stack, cluster::P
 /// `use` tells the node's certificates apart, as in "the API certificate".
 cluster::Problems certificate_problems(const std::string& node, const char* use,
                                        core::WallMs ends_ms, core::WallMs now_ms);
+
+cluster::Problems paused_container_problems(const std::string& node,
+                                            const std::vector<Found>& containers);
 
 /// Whether the voters still have a majority after any one of them fails.
 bool has_quorum_margin(const State& state);

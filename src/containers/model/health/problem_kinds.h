@@ -56,6 +56,8 @@ inline constexpr Kind kServiceFailed{"service-failed", critical,
   "see `clouduler service ps {0}` and `clouduler service logs {0}`"};
 inline constexpr Kind kServiceDegraded{"service-degraded", warning, kServiceFailed.remedy};
 inline constexpr Kind kServiceStalled{"service-stalled", warning, "see `clouduler service ps {}`"};
+inline constexpr Kind kServicePaused{"service-paused", warning,
+  "run `docker unpause` on that node, or `clouduler service restart {}`"};
 inline constexpr Kind kServiceCrashing{"service-crashing", warning, "see `clouduler service logs {}`"};
 inline constexpr Kind kOutOfMemory{"out-of-memory", warning,
   "raise the service's memory limit, or free memory on its node"};

@@ -34,6 +34,10 @@ bool is_reported_name(std::string_view name) {
 }
 
 core::Result<cluster::Problems> parse_problem_list(std::string_view output) {
+  if (output.size() > http::kMaxProblemListBytes) {  // Docker has cut it, so its size is unknown.
+    return core::fail(core::Errc::invalid,
+                      fmt::format("it has more than {} bytes", http::kMaxProblemListBytes));
+  }
   TRY(const auto json, core::read_json<nlohmann::ordered_json>(output, http::kMaxProblemListBytes));
   TRY(const auto list, core::read_response<http::ProblemList>(json));
   if (list.problems.size() > kMaxReportedProblems) {
@@ -48,11 +52,12 @@ core::Result<cluster::Problems> parse_problem_list(std::string_view output) {
                                     "underscores and hyphens",
                                     kMaxReportedNameBytes));
     }
-    problems.push_back({.kind = one.kind,
-                        .subject = one.subject,
-                        .severity = cluster::severity_named(one.severity.text),
-                        .text = bounded_line(one.text, kMaxReportedTextBytes),
-                        .remedy = bounded_line(one.remedy, kMaxReportedTextBytes)});
+    problems.push_back(
+        {.kind = one.kind,
+         .subject = one.subject,
+         .severity = cluster::severity_named(one.severity.text),
+         .text = bounded_line(one.text.empty() ? one.kind : one.text, kMaxReportedTextBytes),
+         .remedy = bounded_line(one.remedy, kMaxReportedTextBytes)});
   }
   return problems;
 }

@@ -99,7 +99,12 @@ cluster::Problems ServiceWatch::see(const api::WholeStack& stack, core::Time now
     const auto known = earlier.find(service.name);
     const bool continues = known != earlier.end() && known->second.outdated == outdated;
     const Wait& wait = waits_[service.name] = continues ? known->second : Wait{now, outdated};
-    if (now - wait.since >= kStallTime) {
+    const auto is_stopped_by_user = [&service](const api::Instance& instance) {
+      return instance.service == service.name && instance.stopped_by_user;
+    };
+    if (std::ranges::any_of(stack.details.runs.instances, is_stopped_by_user)) {
+      report(problem::kServiceStalled, "is not up");  // No wait would end that.
+    } else if (now - wait.since >= kStallTime) {
       report(problem::kServiceStalled,
              fmt::format("is not up after {} minutes", kStallTime.count()));
     }

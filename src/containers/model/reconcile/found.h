@@ -45,6 +45,7 @@ struct Found {
   std::uint32_t reruns = 0;        // How often this process has started it again after it exited.
   /// With `was_stopped`: another client of the engine requested the stop.
   bool is_stopped_by_user = false;
+  bool is_paused = false;     // By `docker pause`. Its state is `running`.
   bool is_unguarded = false;  // The guard does not know it, for example after a reboot.
   bool was_out_of_memory = false;
   bool operator==(const Found&) const = default;

@@ -163,6 +163,7 @@ Found EngineSteps::found(const ports::ContainerSeen& seen) const {
   });
   found.has_compose_grace = labels.has_compose_grace;
   if (listed_reruns_.contains(found.start)) found.reruns = listed_reruns_.at(found.start);
+  found.is_paused = seen.state == State::paused;
   found.is_dead = killed_.contains(found.start);
   if (const auto known = guarded_.find(found.start); known != guarded_.end()) {
     found.has_no_process = known->second.was_populated && !known->second.is_populated;

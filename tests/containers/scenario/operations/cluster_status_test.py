@@ -9,6 +9,7 @@ import requests
 from conftest import BINARY, wait_for
 from container_cluster import PATIENCE_SEC, ContainerCluster, run_cli
 from docker_host import Network
+from fixed_json import fixed_json
 from network_lab import network_cluster, web
 
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
@@ -121,14 +122,45 @@ def test_no_command_reports_success_while_a_port_is_open_on_no_node(cluster):
 
 def test_a_node_with_a_hung_docker_is_not_up(cluster):
     host = cluster.nodes["b"].host
+    deploy(cluster, "pinned", {"web": web(on="c")})
+    await_problem(cluster.first, "stack-at-risk:pinned")
     host.hang_docker()
     try:
         await_problem(cluster.first, "node-impaired:b")
         shown = cluster.first.get("/v1/status")
         assert shown["nodes"][1]["state"] == "impaired" and not shown["resilience"]["survives"]
+        assert "node b is impaired" in shown["resilience"]["text"]
     finally:
         host.resume_docker()
+    cluster.remove("pinned")
     await_ok(cluster)
+
+
+def test_a_container_that_is_paused_or_stopped_by_hand_is_a_problem(cluster):
+    deploy(cluster, "manual", {"web": web(on="b")})
+    host = cluster.nodes["b"].host
+    container = cluster.first.get("/v1/instances/manual.web.1")["container"]
+    host.run("docker", "pause", container)
+    assert "manual.web.1 is paused on node b" in await_problem(cluster.first, "service-paused:manual.web")["text"]
+    run_cli(cluster, "service", "restart", "manual.web")
+    await_ok(cluster)
+    container = cluster.first.get("/v1/instances/manual.web.1")["container"]
+    host.run("docker", "stop", "-t", "1", container)
+    await_problem(cluster.first, "service-stalled:manual.web")
+    cluster.remove("manual")
+    await_ok(cluster)
+
+
+def test_the_short_status_starts_with_failed_stacks_and_counts_the_rest():
+    states = ["progressing"] * 11 + ["up", "failed", "failed", "stopped"]
+    stacks = [{"name": f"s{number:02}", "verdict": {"state": state, "why": None}, "up": 0, "instance_count": 1}
+              for number, state in enumerate(states)]
+    body = {"state": "ok", "problems": [], "cluster": "c", "node": "a", "quorum": True, "nodes": [], "stacks": stacks,
+            "resilience": {"survives": None, "text": ""}}
+    with fixed_json(body) as url:
+        shown = subprocess.run([BINARY, "status", "--api", url], capture_output=True, text=True, check=True).stdout
+    assert re.findall(r"^s(\d+)", shown, re.MULTILINE)[:3] == ["12", "13", "00"]
+    assert "lists 3 more: 1 progressing, 1 up, 1 stopped" in shown
 
 
 def test_many_problems_are_all_named_on_one_screen(cluster):

@@ -34,8 +34,9 @@ cluster::Problems status_problems(const ApiMoment& moment) {
     clocks.text = fmt::format("on node {}, {}", self, clocks.text);
   if (!moment.status.has_quorum) {
     add(found, problem::kNoQuorum, "",
-        fmt::format("node {} has no quorum, so it runs no containers and its information is stale",
-                    self));
+        fmt::format(
+            "node {} has no quorum, so it stops its containers and its information is stale",
+            self));
     return found;
   }
   for (const auto& [id, probe] : moment.status.probes) {
@@ -108,8 +109,9 @@ void HealthModule::refresh() {
     append(local, find_unreported_nodes(moment));
     append(local, quorum_.see(*moment.view, moment.status.self, moment.status.quorum_age,
                               moment.status.is_fenced, moment.now));
+    const std::string self = node_name(*moment.view, moment.status.self);
+    append(local, container::paused_container_problems(self, context_.containers()));
     if (moment.status.has_clock_jumped) {
-      const std::string self = node_name(*moment.view, moment.status.self);
       add(local, problem::kClockJumped, self, fmt::format("the clock of node {} has jumped", self));
     }
     local.resize(std::min(local.size(), kMaxLocalProblems));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/drivers/problem_report.h"
+#include "containers/model/health/cluster_problems.h"
 #include "containers/model/health/problem_kinds.h"
 #include "containers/service/api/json/stack_json.h"
 #include "containers/service/api/names.h"
@@ -46,10 +47,10 @@ ports::Task<core::Result<api::Status>> show_status(ApiCall& call) {
                             .leader = moment.status.has_quorum && moment.status.leader == id,
                             .instances = counts[id]});
     // The forecasts count on this node until the leader marks it unreachable.
-    if (status.nodes.back().state == "impaired" && status.resilience.survives == true) {
-      status.resilience = {
-          std::nullopt, "the cluster may not survive another failure, because node " + node.name +
-                            " is impaired"};
+    if (status.nodes.back().state == "impaired" && has_quorum_margin(state)) {
+      if (status.resilience.survives == true) status.resilience.survives.reset();
+      status.resilience.text =
+          "the cluster may not survive another failure, because node " + node.name + " is impaired";
     }
   }
   for (const api::Stack& stack : stacks_json(moment).stacks) {

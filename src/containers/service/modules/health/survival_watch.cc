@@ -92,17 +92,19 @@ api::Resilience SurvivalWatch::resilience() const {
   if (!context_.service.status().has_quorum) return {false, "this node has no quorum"};
   if (!has_quorum_margin(*view)) return {false, "the loss of one more voter stops the cluster"};
   container::Words at_risk;
+  container::Words not_running;  // They come last, because they have problems of their own.
   std::size_t unchecked = 0;
   for (const auto& [stack, hash] : forecast_inputs(*view)) {
     const auto found = forecasts_.find(stack);
     const Forecast* known = found == forecasts_.end() ? nullptr : &found->second;
     // A risk lasts until the next forecast, as its problem does. Only a "yes" must be current.
     if (known != nullptr && !known->survival.losses.empty()) {
-      at_risk.push_back(stack);
+      (known->survival.losses.front().node.empty() ? not_running : at_risk).push_back(stack);
     } else if (known == nullptr || known->inputs != hash || !known->survival.survives) {
       unchecked += 1;
     }
   }
+  at_risk.insert(at_risk.end(), not_running.begin(), not_running.end());
   if (!at_risk.empty()) {
     return {false, "the cluster survives the loss of any one node, but these stacks do not: " +
                        container::short_list(at_risk, kMaxStacksAtRisk)};
