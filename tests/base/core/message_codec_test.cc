@@ -91,7 +91,8 @@ TEST(MessageCodecTest, AMessageIsWrittenAsItWasRead) {
 
 TEST(MessageCodecTest, FieldsAreUsedLikeTheirValues) {
   const Everything all = read_request<Everything>(Json::parse(kLargest)).value();
-  EXPECT_TRUE(all.role == "learner" && all.role != "voter" && all.role == Role("learner"));
+  const OneOf<"voter", "learner"> learner("learner");
+  EXPECT_TRUE(all.role == "learner" && all.role != "voter" && learner == all.role);
   EXPECT_TRUE(all.stopped && all.dry_run && all.image == "x");
   EXPECT_EQ(fmt::format("{} {} {:>2}", all.role, all.stopped, all.disks[1].copies),
             "learner true  3");
