@@ -145,6 +145,7 @@ TEST_P(HttpRoomTest, EachListenerCountsItsOwn) {
 // The limit of descriptors itself is reached, whatever was planned: nothing spins or ends, and
 // connections are taken again as soon as there are descriptors.
 TEST_P(HttpRoomTest, WithoutDescriptorsItWaitsUntilThereAreSome) {
+  if (tests::kChecksNeedDescriptors) GTEST_SKIP() << "UBSan needs a free file descriptor";
   const std::uint16_t port = listen();
   RawClient client(port);
   client.say(kEcho);

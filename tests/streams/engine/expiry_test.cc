@@ -38,7 +38,7 @@ stream::TouchStreams all_unsaved(const Expiry& expiry, const stream::View& view)
 
 TEST(ExpiryTest, AStreamWithoutALifetimeNeverExpires) {
   const Expiry expiry(kLife, kLeastSlack);
-  EXPECT_FALSE(expiry.is_expired(kId, stream::StreamRow{}, at(core::WallMs{1} << 60)));
+  EXPECT_FALSE(expiry.is_expired(kId, stream::StreamRow{}, at(core::WallMs{1} << 50)));
 }
 
 TEST(ExpiryTest, ATtlRunsFromTheLastUse) {

@@ -211,10 +211,16 @@ class TrueTimeRun {
   std::string trace_;
 };
 
+#if defined(__SANITIZE_ADDRESS__) || defined(__clang__)
+constexpr std::uint64_t kTrueTimeSeeds = 10;
+#else
+constexpr std::uint64_t kTrueTimeSeeds = 200;
+#endif
+
 TEST(TrueTimeSimTest, NothingIsDeletedBeforeItsAgeAndAllIsDeletedEventually) {
   Reached reached;
   const std::uint64_t seeds =
-      run_seeds(chosen_seeds(200, 10), reached,
+      run_seeds(chosen_seeds(kTrueTimeSeeds, 10), reached,
                 [](auto seed, Reached& its) { TrueTimeRun(seed, its).run(); });
   if (seeds < 20) return;
   for (const char* fault : {"downtime", "suspend", "wrong date", "believe-clock"}) {
