@@ -117,7 +117,7 @@ class BackupWriter {
       co_return core::fail(
           Errc::conflict,
           "the node is of cluster " + cluster + " instead of " + input_.only_cluster,
-          "correct --admin-endpoint, or after a restore start the command anew");
+          "correct --admin-endpoint; if the cluster was restored, restart the command");
     }
     manifest_ = draft_manifest(input_, view_, snapshot);
     // Readers use a binary search.
