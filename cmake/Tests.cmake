@@ -41,7 +41,7 @@ function(clouduler_test service kind)
   endif()
   clouduler_executable(${name} DEPS ${name}_cases LIBS allocator GTest::gmock GTest::gtest_main)
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST TEST_PREFIX ${service}.${kind}.
-    PROPERTIES TIMEOUT 2700)  # The limit of a long part.
+    TEST_FILTER -*Rados* PROPERTIES TIMEOUT 2700)  # The limit of a long part.
   if(NOT TARGET ${service}_tests)
     add_custom_target(${service}_tests)
   endif()
@@ -54,6 +54,8 @@ clouduler_test(base system FOLDERS adapters cli DEPS base_support base_cli)
 clouduler_test(streams model FOLDERS model protocol verify DEPS streams_support streams_verify)
 clouduler_test(streams sim FOLDERS engine http kafka node sim DEPS streams_support)
 clouduler_test(streams system FOLDERS adapters cli DEPS streams_support streams_cli)
+# One process runs all tests that need Ceph, so that it starts only once.
+add_test(NAME streams.system.Rados COMMAND streams_system_test --gtest_filter=*Rados*)
 clouduler_test(containers model FOLDERS model guard DEPS containers_support)
 clouduler_test(containers sim FOLDERS service sim DEPS containers_support)
 clouduler_test(containers system FOLDERS adapters cli DEPS containers_support containers_cli)

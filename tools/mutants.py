@@ -38,6 +38,7 @@ NOTICED_BY = {
     "cleaner": ("streams_sim_test", "CleanerTest.*:CleanerSimTest.*", 20),
     "cleaner_model": ("streams_model_test", "CleanerModelTest.*", 150),
     "chain": ("streams_system_test", "ChainWalTest.*:ChainSimulationTest.*:Hedged*", 1),
+    "segments": ("streams_system_test", "SegmentWal*:WalContract.*Segments", 1),
     "drivers": ("streams_sim_test", "AdmissionTest.*:LeftoverWalTest.*:WalLookTest.*:CheckWalsTest.*:ForkedLogTest.*:ClusterTransfersTest.*:Proposer*", 1),
     "quorum": ("containers_model_test", "FenceTest.*:ProbeTrackerTest.*", 1),
     "placement": ("containers_model_test", "ScheduleTest.*:HomesTest.*", 1),

@@ -42,7 +42,7 @@ RELEASES = (
     Release("0.2.0", "a12c56b", (2, 7), (1, 4), reports_commit=False),
     Release("0.3.0", "004ce64", (2, 10), (1, 7)),
     Release("0.4.0", "1c831a4", (2, 11), (1, 10)),
-    Release("0.5.0", "", (2, 11), (1, 11)),
+    Release("0.5.0", "", (2, 12), (1, 11)),
 )
 PREVIOUS, CURRENT = RELEASES[-2:]
 # The releases that the tests run in one cluster with this build.

@@ -17,7 +17,7 @@ namespace sim {
 
 /// Makes the write-ahead logs of one life of one node, over its way to the store that all share.
 using WalMaker = std::function<std::unique_ptr<ports::WalStore>(
-    ports::ObjectStore& store, ports::Timers& timers, core::Random random)>;
+    ports::SegmentStore& store, ports::Timers& timers, core::Random random)>;
 
 /// What all nodes of a cluster share. Outlives them.
 struct ClusterWorld {

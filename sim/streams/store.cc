@@ -92,6 +92,43 @@ ports::Task<core::Result<void>> SimStore::remove(std::string name) {
   co_return co_await send(std::move(write));
 }
 
+core::Result<void> SimStore::write_now(const ports::SegmentWrite& write) {
+  if (faults_.is_read_only) return fail(Errc::unavailable, "the simulated store is read-only");
+  const auto found = objects_.find(write.name);
+  Object object = found != objects_.end() ? found->second : Object{{}, world_.now()};
+  const bool is_missing = found == objects_.end() && write.position > 0;
+  if (is_missing || object.is_sealed || object.version > write.version) {
+    return fail(Errc::conflict, fmt::format("object {} is sealed, newer or missing", write.name));
+  }
+  std::string bytes;
+  for (const core::Bytes& part : write.parts) bytes += part.view();
+  std::string content(object.content.view());
+  content.resize(std::max<std::size_t>(content.size(), write.position + bytes.size()));
+  if (faults_.is_full && content.size() > object.content.size()) {
+    return fail(Errc::full, "the simulated store is full");
+  }
+  counters_.bytes_put += bytes.size();
+  object.content = core::Bytes(std::move(content.replace(write.position, bytes.size(), bytes)));
+  object.version = write.version;
+  objects_[write.name] = std::move(object);
+  return {};
+}
+
+ports::Task<core::Result<void>> SimStore::write(ports::SegmentWrite write) {
+  return send([this, write = std::move(write)] { return write_now(write); });
+}
+
+ports::Task<core::Result<void>> SimStore::seal(std::string name, bool discards) {
+  return send([this, name = std::move(name), discards]() -> core::Result<void> {
+    const core::Result<void> created = put_now(name, core::Bytes());
+    if (!created && created.error().code != Errc::conflict) return created;
+    Object& object = objects_.at(name);
+    object.is_sealed = true;
+    if (discards) object.content = core::Bytes();
+    return {};
+  });
+}
+
 core::Result<void> SimStore::check_readable(const std::string& name) {
   if (!faults_.unreadable_prefix.empty() && name.starts_with(faults_.unreadable_prefix)) {
     return fail(Errc::unavailable, "the simulated store refused");

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "sim/base/world.h"
-#include "streams/ports/object_store.h"
+#include "streams/ports/segment_store.h"
 
 namespace sim {
 
@@ -46,7 +46,7 @@ struct StoreCounters {
 
 /// An object store in memory that all nodes of a world share. A request, once sent, arrives even if
 /// its sender dies meanwhile.
-class SimStore final : public ports::ObjectStore {
+class SimStore final : public ports::SegmentStore {
  public:
   explicit SimStore(SimWorld& world) : world_(world) {}
 
@@ -60,6 +60,8 @@ class SimStore final : public ports::ObjectStore {
   ports::Task<core::Result<ports::ObjectInfo>> head(std::string name) override;
   ports::Task<core::Result<std::vector<ports::ObjectInfo>>> list(std::string prefix) override;
   ports::Task<core::Result<void>> remove(std::string name) override;
+  ports::Task<core::Result<void>> write(ports::SegmentWrite write) override;
+  ports::Task<core::Result<void>> seal(std::string name, bool discards) override;
 
   // For checkers and for damage; nothing of this takes time.
   std::vector<std::string> names() const;
@@ -72,6 +74,8 @@ class SimStore final : public ports::ObjectStore {
   struct Object {
     core::Bytes content;
     core::Time created{0};
+    std::uint64_t version = 0;
+    bool is_sealed = false;
   };
   /// What becomes of a write is drawn when it is sent.
   enum class Fate { done, refused, lost_request, lost_answer, late };
@@ -81,6 +85,7 @@ class SimStore final : public ports::ObjectStore {
   core::Time draw_latency();
   ports::Task<core::Result<void>> send(Write write);
   core::Result<void> put_now(const std::string& name, const core::Bytes& content);
+  core::Result<void> write_now(const ports::SegmentWrite& write);
   core::Result<void> check_readable(const std::string& name);
 
   SimWorld& world_;

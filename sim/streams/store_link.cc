@@ -78,20 +78,32 @@ ports::Task<core::Result<std::vector<ports::ObjectInfo>>> StoreLink::list(std::s
 
 ports::Task<core::Result<void>> StoreLink::remove(std::string name) {
   requests_.deletes += 1;
-  return remove_one(std::move(name));
+  return remove_one(name);
 }
 
 ports::Task<core::Result<void>> StoreLink::remove_all(std::vector<std::string> names) {
   requests_.deletes += 1;
-  for (std::string& name : names) CO_TRY_VOID(co_await remove_one(std::move(name)));
+  for (const std::string& name : names) CO_TRY_VOID(co_await remove_one(name));
   co_return core::Result<void>();
 }
 
-ports::Task<core::Result<void>> StoreLink::remove_one(std::string name) {
+ports::Task<core::Result<void>> StoreLink::change(std::string name, Request request) {
   CO_TRY_VOID(co_await reach(name));
-  const auto done = co_await store_.remove(std::move(name));
+  const auto done = co_await request();
   CO_TRY_VOID(co_await come_back(Errc::unknown));
   co_return counted(done);
+}
+
+ports::Task<core::Result<void>> StoreLink::remove_one(const std::string& name) {
+  return change(name, [this, name] { return store_.remove(name); });
+}
+
+ports::Task<core::Result<void>> StoreLink::write(ports::SegmentWrite write) {
+  return change(write.name, [this, write] { return store_.write(write); });
+}
+
+ports::Task<core::Result<void>> StoreLink::seal(std::string name, bool discards) {
+  return change(name, [this, name, discards] { return store_.seal(name, discards); });
 }
 
 }  // namespace sim

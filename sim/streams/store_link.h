@@ -1,11 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "sim/base/world.h"
-#include "streams/ports/object_store.h"
+#include "streams/ports/segment_store.h"
 
 namespace sim {
 
@@ -27,9 +28,9 @@ struct BucketRequests {
 };
 
 /// One node's way to a store that others reach by theirs.
-class StoreLink final : public ports::ObjectStore {
+class StoreLink final : public ports::SegmentStore {
  public:
-  StoreLink(SimWorld& world, ports::ObjectStore& store) : world_(world), store_(store) {}
+  StoreLink(SimWorld& world, ports::SegmentStore& store) : world_(world), store_(store) {}
 
   LinkFaults& faults() { return faults_; }
   /// Requests that failed because of a fault of this link or of the store.
@@ -44,9 +45,14 @@ class StoreLink final : public ports::ObjectStore {
   ports::Task<core::Result<std::vector<ports::ObjectInfo>>> list(std::string prefix) override;
   ports::Task<core::Result<void>> remove(std::string name) override;
   ports::Task<core::Result<void>> remove_all(std::vector<std::string> names) override;
+  ports::Task<core::Result<void>> write(ports::SegmentWrite write) override;
+  ports::Task<core::Result<void>> seal(std::string name, bool discards) override;
 
  private:
-  ports::Task<core::Result<void>> remove_one(std::string name);
+  using Request = std::function<ports::Task<core::Result<void>>()>;
+
+  ports::Task<core::Result<void>> change(std::string name, Request request);
+  ports::Task<core::Result<void>> remove_one(const std::string& name);
   ports::Task<core::Result<void>> reach(std::string name);
   /// `lost` is what a caller makes of an answer that did not come.
   ports::Task<core::Result<void>> come_back(core::Errc lost);
@@ -54,7 +60,7 @@ class StoreLink final : public ports::ObjectStore {
   core::Result<T> counted(core::Result<T> result);
 
   SimWorld& world_;
-  ports::ObjectStore& store_;
+  ports::SegmentStore& store_;
   LinkFaults faults_;
   std::uint64_t failures_ = 0;
   BucketRequests requests_;

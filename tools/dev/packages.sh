@@ -37,7 +37,8 @@ SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGE
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
   openssh-client openssl pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli restic)
 FIREWALL_PACKAGES=(ufw firewalld)
-CEPH_PACKAGES=(ceph-mon ceph-mgr ceph-osd ceph-mds ceph-fuse ceph-common radosgw restic)
+RADOS_PACKAGES=(ceph-mon ceph-osd ceph-common)
+CEPH_PACKAGES=("${RADOS_PACKAGES[@]}" ceph-mgr ceph-mds ceph-fuse radosgw restic)
 LINT_PACKAGES=(clang-tidy-22 shellcheck git)
 CLANG_PACKAGES=(clang-19 libclang-rt-19-dev llvm-19)
 KAFKA_PACKAGES=(maven default-jdk-headless)

@@ -96,7 +96,7 @@ unit_tests() {
   report=$PWD/$TIMES/$(date +%FT%T)-$preset-${kinds//|/-}.xml
   for kind in ${kinds//|/ }; do targets+=("${@/%/_${kind}_test}"); done
   if [ "$kinds" = all ]; then targets=("${@/%/_tests}") kinds='model|sim|system|fuzz'; fi
-  if [[ $kinds = *system* ]]; then need "${SERVER_PACKAGES[@]}"; need_versitygw; fi
+  if [[ $kinds = *system* ]]; then need "${SERVER_PACKAGES[@]}" "${RADOS_PACKAGES[@]}"; need_versitygw; fi
   if ! compile_tests "$preset" "${targets[@]}"; then tally 0 0 1 "$what do not compile"; return; fi
   record_time "preparing $what"
   ctest --test-dir build/"$preset" -j "$((2 * $(nproc)))" --output-on-failure --no-tests=error \
@@ -129,7 +129,7 @@ need_core_tools() {
 }
 
 need_scenario_tools() {
-  need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+  need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}" "${RADOS_PACKAGES[@]}"
   need_core_tools
   need_linters  # tooling_test.py tries them.
   need_go
@@ -191,7 +191,7 @@ run_tests() {
       mapfile -t core < <(grep '^tests/' tests/core.txt)
       PREPARE=need_core_tools parallel_scenarios release "${core[@]}" ;;
     remaining)
-      need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}"
+      need "${SERVER_PACKAGES[@]}" "${SCENARIO_PACKAGES[@]}" "${RADOS_PACKAGES[@]}"
       UNIT_TESTS="system|(model|sim)[.]($(random_suites))" unit_tests release all "${ALL_SERVICES[@]}"
       need_release
       # A worker takes whole files, so that the cluster of a file starts only once.

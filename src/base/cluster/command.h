@@ -13,7 +13,7 @@ namespace cluster {
 // The format levels of the stream service that this build reads and writes.
 // streams/model/features.h lists what each level adds.
 inline constexpr std::uint32_t kOldestFormat = 2;
-inline constexpr std::uint32_t kNewestFormat = 11;
+inline constexpr std::uint32_t kNewestFormat = 12;
 
 // What can happen to the nodes of a cluster. Both services take these into their own variant.
 

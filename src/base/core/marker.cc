@@ -20,6 +20,7 @@ const char* name_of(StoreKind kind) {
     case StoreKind::objects: return "objects";
     case StoreKind::local_wal: return "local-wal";
     case StoreKind::chain_wal: return "chain-wal";
+    case StoreKind::segment_wal: return "segment-wal";
   }
   return "unknown";
 }
@@ -64,7 +65,7 @@ Result<Marker> decode_marker(std::string_view bytes) {
   marker.store.high = in.le<std::uint64_t>();
   marker.store.low = in.le<std::uint64_t>();
   marker.label = in.bytes(in.le<std::uint8_t>());
-  const bool is_known = marker.kind >= StoreKind::objects && marker.kind <= StoreKind::chain_wal;
+  const bool is_known = marker.kind >= StoreKind::objects && marker.kind <= StoreKind::segment_wal;
   if (!in.ok() || !in.at_end() || !is_known || !marker.cluster.is_known()) {
     return fail(Errc::corrupt, "the store marker has invalid fields");
   }

@@ -11,9 +11,10 @@ namespace core {
 
 /// Stored: numbers never change their meaning.
 enum class StoreKind : std::uint8_t {
-  objects = 1,    // Data objects.
-  local_wal = 2,  // Write-ahead logs as segments in a directory.
-  chain_wal = 3,  // Write-ahead logs as chains of objects.
+  objects = 1,      // Data objects.
+  local_wal = 2,    // Write-ahead logs as segments in a directory.
+  chain_wal = 3,    // Write-ahead logs as chains of objects.
+  segment_wal = 4,  // Write-ahead logs as objects that grow.
 };
 
 /// What stands in every directory and bucket that a cluster uses,

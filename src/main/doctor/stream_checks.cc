@@ -11,6 +11,7 @@
 #include "streams/adapters/postgres/replica_check.h"
 #include "streams/adapters/postgres/session.h"
 #include "streams/adapters/s3/probe_bucket.h"
+#include "streams/cli/server/chain_place.h"
 #include "streams/cli/server/descriptors.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/stream_node.h"
@@ -69,6 +70,24 @@ ports::Task<int> check_bucket(std::string url, Findings& findings) {
   co_return kDone;
 }
 
+ports::Task<int> check_pool(std::string url, Findings& findings) {
+  adapters::AsioTimers timers;
+  const auto pool = open_objects(url, timers);
+  core::Result<void> probed = pool.map([](const auto&) {});
+  if (pool) {
+    const auto wals = shared_wals_in(**pool, timers, core::Random(system_random_number()), url);
+    probed = co_await wals->probe();
+  }
+  if (probed) {
+    findings.push_back({"ceph pool", Status::ok, url + " passes the probe of sealed objects"});
+  } else {
+    const std::string remedy = probed.error().remedy();
+    findings.push_back({"ceph pool", Status::fail, url + ": " + probed.error().problem(),
+                        remedy.empty() ? "check `ceph status` and the pool" : remedy});
+  }
+  co_return kDone;
+}
+
 class StoreChecks {
  public:
   explicit StoreChecks(Findings& findings) : findings_(findings) {}
@@ -77,12 +96,14 @@ class StoreChecks {
     if (checked_.insert(place.name).second) check_postgres(place, findings_);
   }
 
-  /// `place` is a directory, an s3:// URL or a postgres:// URL.
+  /// `place` is a directory, or an s3://, postgres:// or rados:// URL.
   void store(const std::string& check, const std::string& place, const std::string& flag) {
     if (is_postgres(place)) {
       const auto database = adapters::parse_postgres_url(place);
       if (database) return postgres(*database);
       findings_.push_back({check, Status::fail, database.error().context, "correct " + flag});
+    } else if (is_rados(place)) {
+      run_client([&](const auto&) { return check_pool(place, findings_); });
     } else if (!is_s3(place)) {
       findings_.push_back(unless_hung(
           check, place, [=] { return judge_directory(check, inspect_directory(place), flag); }));

@@ -16,6 +16,8 @@ namespace {
 /// Of a long answer, after its first part. Large enough that the change of threads does not show,
 /// small enough that it is still in the processor's cache when it is sent.
 constexpr std::size_t kPiece = 1024 * 1024;
+/// An append takes several turns on the thread, and can wait for a piece before each.
+constexpr std::size_t kBusyPiece = 96 * 1024;
 
 /// While slow readers hold all the memory they may, the next piece waits. They are cut before this.
 constexpr core::Time kPatience = std::chrono::seconds(30);
@@ -47,6 +49,7 @@ ports::Task<core::Result<Piece>> read_on(ServeThread& thread, ports::HttpExchang
   request.from = stream::ReadStart::offset;
   request.offset = reading.position;
   request.max_bytes = kPiece;
+  request.busy_bytes = kBusyPiece;
   ports::MemoryHold memory(exchange.memory());
   auto reply = co_await thread.read_for(exchange, std::move(request), memory, patience);
   if (!reply) co_return tl::unexpected(reply.error());

@@ -33,5 +33,6 @@ inline constexpr auto kLimitedTokens =
     since(11, "an access token with an expiry or an exact grant");
 inline constexpr auto kStreamRetention = since(11, "retention of a stream or by default");
 inline constexpr auto kErasure = since(11, "erasing removed records");
+inline constexpr auto kSegmentWal = since(12, "a write-ahead log in RADOS");
 
 }  // namespace stream::feature

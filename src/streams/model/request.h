@@ -66,6 +66,7 @@ struct AppendRequest {
   std::string invalid_body;  // Why the body is no good; judged after all the rest.
   core::WallMs at_ms = 0;
   std::optional<StreamVersion> expected_version{};
+  bool expects_readers = false;  // See ports::Wal::expect_readers().
 };
 
 struct AppendReply {
@@ -150,6 +151,8 @@ struct ReadRequest {
   core::Offset offset = 0;
   std::size_t max_bytes = 0;  // Stop after about so many bytes; at least one batch is returned.
   core::WallMs at_ms = 0;     // Restarts a sliding TTL.
+  /// Replaces `max_bytes` while the node takes appends, which wait for each read. 0: nothing does.
+  std::size_t busy_bytes = 0;
 };
 
 enum class ReadStatus : std::uint8_t {

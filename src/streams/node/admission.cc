@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "streams/engine/audit/store_check.h"
+#include "streams/model/features.h"
 #include "streams/model/object/data_object.h"
 #include "streams/model/state/rollback_audit.h"
 #include "streams/node/founding/database_recorder.h"
@@ -36,6 +37,11 @@ std::string what_to_do(core::Life life) {
       "restore the log, or accept the loss of those acknowledged records with `clouduler admin "
       "abandon-wal {} {} --i-accept-loss`",
       raw(life.node), raw(life.epoch));
+}
+
+core::Error with_wal_remedy(core::Error error) {
+  error.context += ". Until then, start the nodes with their previous --wal";
+  return error;
 }
 
 core::Result<void> check_unrecovered(const cluster::LifeRow& row, const core::WalPlace& place,
@@ -124,6 +130,9 @@ Task<core::Result<Admission::Admitted>> Admission::run() {
   if (!objects && !is_away) co_return tl::unexpected<core::Error>(objects.error());
   if (may_be_new) co_await warn_of_other_clusters();
   CO_TRY(const core::WalPlace place, co_await claim_wals());
+  if (place.kind == core::StoreKind::segment_wal) {
+    CO_TRY_VOID(nodes().cluster.require(stream::feature::kSegmentWal).map_error(with_wal_remedy));
+  }
   const std::uint64_t generation = proposer_.view()->archive.generation;
   if (ports::SharedWalStore* shared = ports::as_shared(wals_)) {
     const core::ClusterIdentity cluster = nodes().cluster.identity;

@@ -52,6 +52,15 @@ Task<core::Error> Heartbeat::run() {
   co_return std::get<0>(ended);
 }
 
+/// Silence is counted in heartbeats, so two in quick succession would shorten the timeout of a node
+/// that needs a moment longer to return. The pause differs between nodes, or their heartbeats would
+/// compete for the same log index from then on.
+core::Time Heartbeat::pause_after_stall() const {
+  constexpr std::uint64_t kSteps = 64;
+  const auto step = static_cast<core::Time::rep>(options_.token / 2 % kSteps);
+  return options_.interval / 2 + options_.interval / 2 * step / core::Time::rep{kSteps};
+}
+
 Task<void> Heartbeat::run_beats() {
   for (core::Time due = timers_.now() + options_.interval;;) {
     co_await timers_.sleep_until(due);
@@ -61,7 +70,8 @@ Task<void> Heartbeat::run_beats() {
     stream::Command beat = options_.beat(life_);
     const auto outcome = co_await proposer_.propose(std::move(beat));
     if (outcome && outcome->holds()) options_.on_beat(sent);
-    due = std::max(due + options_.interval, timers_.now());
+    due += options_.interval;
+    if (due < timers_.now()) due = timers_.now() + pause_after_stall();
   }
 }
 

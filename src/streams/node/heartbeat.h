@@ -51,6 +51,7 @@ class Heartbeat {
 
  private:
   std::string why_refused(cmdlog::Verdict verdict) const;
+  core::Time pause_after_stall() const;
   ports::Task<void> run_beats();
   ports::Task<core::Error> run_watch();
 

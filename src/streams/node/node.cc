@@ -164,8 +164,8 @@ cluster::Heartbeat Node::beat(core::Life life) {
   // must not conclude from this that its streams would be served here.
   const bool is_unable =
       (wal.is_failing || is_leaving_) &&
-      stream::is_another_stuck(proposer_->view()->nodes, life, options_.node_timeout);
-  const core::Time waits = wal.is_open && !is_unable ? wal.stuck_for : options_.node_timeout;
+      stream::is_another_stuck(proposer_->view()->nodes, life, options_.stall_timeout());
+  const core::Time waits = wal.is_open && !is_unable ? wal.stuck_for : options_.stall_timeout();
   const auto stuck = std::chrono::duration_cast<std::chrono::milliseconds>(waits);
   const bool records_length =
       proposer_->view()->nodes.cluster.supports(stream::feature::kWalLengths);
@@ -295,7 +295,7 @@ ports::Task<void> Node::run_transaction_timeouts() {
 ports::Task<void> Node::watch_start(std::shared_ptr<const bool> has_started) {
   const core::Time limit = std::max(options_.node_timeout, kLongestStart);
   core::Time moved = ports_.timers.now();
-  stream::WalStallTracker stall(life(), options_.node_timeout);
+  stream::WalStallTracker stall(life(), options_.stall_timeout());
   for (std::uint64_t replayed = 0; !*has_started;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
     const std::uint64_t now_replayed = engine_->status().stats().replayed_records;
@@ -310,7 +310,7 @@ ports::Task<void> Node::watch_start(std::shared_ptr<const bool> has_started) {
 
 /// Rule P13: a node whose log hangs while another's works hands its streams over by its own death.
 ports::Task<void> Node::watch_wal() {
-  stream::WalStallTracker stall(life(), options_.node_timeout);
+  stream::WalStallTracker stall(life(), options_.stall_timeout());
   for (;;) {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
     const bool is_local = stall.observe(proposer_->view()->nodes, engine_->status().wal().stuck_for,
@@ -334,7 +334,7 @@ ports::Task<void> Node::try_wal_for_others() {
     co_await ports_.timers.sleep_until(ports_.timers.now() + kWalWatch);
     const stream::ViewPtr view = proposer_->view();
     const bool is_idle = engine_->status().wal().stuck_for == core::Time::zero();
-    if (is_idle && stream::is_another_stuck(view->nodes, life(), options_.node_timeout)) {
+    if (is_idle && stream::is_another_stuck(view->nodes, life(), options_.stall_timeout())) {
       (void)co_await engine_->prove_wal();  // What came of it shows in the next heartbeat.
     }
   }

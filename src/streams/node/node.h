@@ -53,6 +53,10 @@ struct NodeOptions {
   ProposerOptions proposer;
   ArchiveOptions archive;
   stream::FoundingOptions founding{};
+  std::optional<core::Time> wal_stall_timeout{};  // None: `node_timeout`.
+
+  /// How long only this node's WAL may hang before the node gives up its streams.
+  core::Time stall_timeout() const { return wal_stall_timeout.value_or(node_timeout); }
 };
 
 /// One life of a stream node, without its adapters and its protocols: what the program and the

@@ -71,6 +71,10 @@ class Wal {
   /// Makes later records begin a new segment, so that `trim` can delete all earlier ones. A backend
   /// that stores each record by itself has nothing to do. full, unavailable: it may be retried.
   virtual Task<core::Result<void>> end_segment() { co_return core::Result<void>{}; }
+
+  /// A hint that the next record will probably be read soon, and is worth a place in the page
+  /// cache.
+  virtual void expect_readers() {}
 };
 
 /// All write-ahead logs of a node or a cluster: opens a new one, finds and takes over ended ones.

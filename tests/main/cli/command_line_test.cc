@@ -200,7 +200,7 @@ TEST(CommandLineTest, WaitingHasTheSameFlagsEverywhereAndKeepsEachDefaultAndVari
 TEST(CommandLineTest, TheVersionIsPrinted) {
   const Parsed parsed = parse({"--version"});
   EXPECT_EQ(parsed.output, std::string("clouduler ") + kVersion + " (commit " + build_commit() +
-                               ", stream format levels 2-11, container format levels 1-11)\n");
+                               ", stream format levels 2-12, container format levels 1-11)\n");
   EXPECT_EQ(parsed.status, kDone);
 }
 

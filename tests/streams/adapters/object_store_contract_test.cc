@@ -8,10 +8,12 @@
 #include "sim/streams/store.h"
 #include "streams/adapters/files/file_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
+#include "streams/adapters/rados/rados_store.h"
 #include "streams/adapters/s3/s3_store.h"
 #include "streams/ports/object_store.h"
 #include "tests/base/support/place.h"
 #include "tests/base/support/scratch.h"
+#include "tests/streams/support/ceph_server.h"
 #include "tests/streams/support/postgres_server.h"
 #include "tests/streams/support/s3_server.h"
 
@@ -67,6 +69,13 @@ struct PostgresTwin final : Twin {
   tests::RealPlace here;
   std::unique_ptr<adapters::PostgresStore> objects = std::move(*adapters::PostgresStore::open(
       *adapters::parse_postgres_url(tests::PostgresServer::shared().fresh_url())));
+};
+
+struct RadosTwin final : Twin {
+  tests::Place& place() override { return here; }
+  ports::ObjectStore& store() override { return objects; }
+  tests::RealPlace here;
+  adapters::RadosStore objects{tests::CephServer::shared().empty_pool()};
 };
 
 /// Names below a prefix, in a bucket where others are too.
@@ -224,7 +233,57 @@ INSTANTIATE_TEST_SUITE_P(, ObjectStoreContract,
                                          std::pair("Files", MakeTwin(make_twin<FileTwin>)),
                                          std::pair("S3", MakeTwin(make_twin<S3Twin>)),
                                          std::pair("S3Prefix", MakeTwin(make_twin<S3PrefixTwin>)),
-                                         std::pair("Postgres", MakeTwin(make_twin<PostgresTwin>))),
+                                         std::pair("Postgres", MakeTwin(make_twin<PostgresTwin>)),
+                                         std::pair("Rados", MakeTwin(make_twin<RadosTwin>))),
+                         [](const auto& param) { return std::string(param.param.first); });
+
+class SegmentStoreContract : public ObjectStoreContract {
+ protected:
+  ports::SegmentStore& segments() { return dynamic_cast<ports::SegmentStore&>(store()); }
+  std::string write(std::uint64_t version, std::uint64_t position, const std::string& content) {
+    const auto written = run(segments().write({"a", version, position, {core::Bytes(content)}}));
+    return written ? "ok" : core::name_of(written.error().code);
+  }
+};
+
+TEST_P(SegmentStoreContract, OnlyAWriteAtTheStartCreatesAnObject) {
+  EXPECT_EQ(write(1, 3, "two"), "conflict");
+  EXPECT_EQ(get("a"), "not_found");
+  EXPECT_EQ(write(2, 0, "one"), "ok");
+  EXPECT_EQ(write(3, 3, "two"), "ok");
+  EXPECT_EQ(get("a"), "onetwo");
+}
+
+TEST_P(SegmentStoreContract, OnlyTheNewestWriteCanBeRepeated) {
+  ASSERT_TRUE(put("a", "front 0"));
+  for (const std::uint64_t version : {9U, 10U, 16U, 256U}) {
+    EXPECT_EQ(write(version, 6, std::to_string(version)), "ok");
+    EXPECT_EQ(write(version, 6, std::to_string(version)), "ok");
+    EXPECT_EQ(write(version - 1, 6, "old"), "conflict");
+    EXPECT_EQ(write(version - 1, 0, "old"), "conflict");
+  }
+  EXPECT_EQ(get("a"), "front 256");
+}
+
+TEST_P(SegmentStoreContract, ASealRejectsEveryWriteIncludingARepeatedOne) {
+  ASSERT_EQ(write(1, 0, "one"), "ok");
+  for (const bool discards : {false, false, true}) {
+    ASSERT_TRUE(run(segments().seal("a", discards)));
+    EXPECT_EQ(write(1, 0, "one"), "conflict");
+    EXPECT_EQ(write(~std::uint64_t{0}, 3, "two"), "conflict");
+    EXPECT_EQ(get("a"), discards ? "" : "one");
+  }
+}
+
+TEST_P(SegmentStoreContract, ASealPreventsTheCreationOfAnObject) {
+  ASSERT_TRUE(run(segments().seal("a", false)));
+  EXPECT_EQ(write(1, 0, "one"), "conflict");
+  EXPECT_EQ(*run(store().head("a")), (Info{"a", 0}));
+}
+
+INSTANTIATE_TEST_SUITE_P(, SegmentStoreContract,
+                         testing::Values(std::pair("Simulated", MakeTwin(make_twin<SimTwin>)),
+                                         std::pair("Rados", MakeTwin(make_twin<RadosTwin>))),
                          [](const auto& param) { return std::string(param.param.first); });
 
 }  // namespace object_store_contract_test

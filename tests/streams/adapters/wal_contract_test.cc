@@ -281,6 +281,19 @@ TEST_P(WalContract, RecordsOfAllSizesComeBack) {
   }
 }
 
+TEST_P(WalContract, RecordsWithAndWithoutExpectedReadersMayAlternate) {
+  const auto wal = user_.create(kOne);
+  std::string expected;
+  for (int i = 0; i < 6; ++i) {
+    const std::string payload(i % 3 == 2 ? 10 : 33'000, static_cast<char>('a' + i));
+    if (i % 2 == 0) wal->expect_readers();
+    const auto record = user_.append(*wal, payload);
+    ASSERT_TRUE(record && user_.read(kOne, {record->location}) == payload) << i;
+    expected += (i == 0 ? "" : " ") + std::to_string(i) + ":" + payload;
+  }
+  EXPECT_TRUE(user_.content(kOne) == expected);
+}
+
 TEST_P(WalContract, DamageIsReportedInItsRecordAndTheOthersComeBack) {
   std::vector<ports::WalRecord> appended;
   {
@@ -300,6 +313,8 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(std::pair("Simulated", MakeTwin(make_twin<tests::SimWalTwin>)),
                     std::pair("Files", MakeTwin(make_twin<tests::FileWalTwin>)),
                     std::pair("SimulatedChain", MakeTwin(make_twin<tests::SimChainTwin>)),
+                    std::pair("SimulatedSegments", MakeTwin(make_twin<tests::SimSegmentTwin>)),
+                    std::pair("Rados", MakeTwin(make_twin<tests::RadosWalTwin>)),
                     std::pair("FileChain", MakeTwin(make_twin<tests::FileChainTwin>)),
                     std::pair("S3Chain", MakeTwin(make_twin<tests::S3ChainTwin>)),
                     std::pair("PostgresChain", MakeTwin(make_twin<tests::PostgresChainTwin>))),

@@ -14,10 +14,13 @@
 #include "streams/adapters/files/file_store.h"
 #include "streams/adapters/files/file_wal_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
+#include "streams/adapters/rados/rados_store.h"
 #include "streams/adapters/s3/s3_store.h"
+#include "streams/adapters/segments/segment_wal_store.h"
 #include "streams/ports/wal.h"
 #include "tests/base/support/place.h"
 #include "tests/base/support/scratch.h"
+#include "tests/streams/support/ceph_server.h"
 #include "tests/streams/support/postgres_server.h"
 #include "tests/streams/support/s3_server.h"
 
@@ -173,6 +176,57 @@ struct PostgresChainTwin final : WalTwin {
   adapters::AsioTimers timers;
   std::unique_ptr<adapters::PostgresStore> objects;
   std::unique_ptr<adapters::ChainStore> logs;
+};
+
+/// Segments so small that the contract's records start new ones and span them.
+inline constexpr adapters::SegmentWalOptions kSmallSegments{.segment_bytes = 32 << 10,
+                                                            .max_segment_bytes = 64 << 10};
+
+struct SimSegmentTwin final : WalTwin {
+  explicit SimSegmentTwin(adapters::SegmentWalOptions how = kSmallSegments) : options(how) {
+    reopen();
+  }
+  Place& place() override { return here; }
+  ports::WalStore& store() override { return *logs; }
+  void reopen() override {
+    logs =
+        std::make_unique<adapters::SegmentWalStore>(objects, timers, core::Random(1), "", options);
+    claim();
+  }
+  void damage(core::Life life, const ports::WalRecord& record) override {
+    objects.flip(adapters::chain_name({kCluster, life}, record.location.file),
+                 record.location.position);
+  }
+  adapters::SegmentWalOptions options;
+  SimPlace here;
+  sim::SimTimers timers{here.world()};
+  sim::SimStore objects{here.world()};
+  std::unique_ptr<adapters::SegmentWalStore> logs;
+};
+
+struct RadosWalTwin final : WalTwin {
+  explicit RadosWalTwin(adapters::SegmentWalOptions how = kSmallSegments) : options(how) {
+    reopen();
+  }
+  Place& place() override { return here; }
+  ports::WalStore& store() override { return *logs; }
+  void reopen() override {
+    logs =
+        std::make_unique<adapters::SegmentWalStore>(objects, timers, core::Random(1), "", options);
+    claim();
+  }
+  void damage(core::Life life, const ports::WalRecord& record) override {
+    const Scratch scratch;
+    write_file(scratch.path("byte"), "?");
+    CephServer::shared().run(
+        {"rados", "--pool=wal", "put", adapters::chain_name({kCluster, life}, record.location.file),
+         scratch.path("byte"), "--offset", std::to_string(record.location.position)});
+  }
+  adapters::SegmentWalOptions options;
+  RealPlace here;
+  adapters::AsioTimers timers;
+  adapters::RadosStore objects{CephServer::shared().empty_pool()};
+  std::unique_ptr<adapters::SegmentWalStore> logs;
 };
 
 /// What tests of any backend do all the time.

@@ -187,8 +187,8 @@ TEST(ServeOptionsTest, UnknownSchemesAreRefused) {
   EXPECT_EQ(refusal({{"storage", "./objects"}}),
             "--storage ./objects: must be file://DIR or s3://BUCKET");
   EXPECT_EQ(refusal({{"wal", "chain://x"}}),
-            "--wal chain://x: must be file://DIR, chain+file://DIR, s3://BUCKET or "
-            "postgres://USER:PASSWORD@HOST/DB");
+            "--wal chain://x: must be file://DIR, chain+file://DIR, s3://BUCKET, "
+            "rados://USER@POOL or postgres://USER:PASSWORD@HOST/DB");
   EXPECT_NE(refusal({{"storage", "file://"}}).find("must name a path"), std::string::npos);
   EXPECT_NE(refusal({{"storage", "file://x?y=1"}}).find("must not contain ?"), std::string::npos);
   EXPECT_NE(refusal({{"http-address", "n1:80"}}).find("http://HOST:PORT"), std::string::npos);

@@ -63,6 +63,13 @@ class WalWriterTest : public ::testing::Test {
     co_await writer.wait_until_idle();
     co_return true;
   }
+  ports::Task<void> append_in_turn(core::Time delay, int count) {
+    co_await world.pass(delay);
+    for (; count > 0; --count) {
+      co_await append_one(*writer, 0, events.heard);
+      co_await world.pass(std::chrono::milliseconds(1));
+    }
+  }
   void append(core::Offset base) { world.spawn(kNode, append_one(*writer, base, events.heard)); }
 
   sim::SimWorld world{1};
@@ -96,6 +103,19 @@ TEST_F(WalWriterTest, WhatComesWhileAFlushIsUnderWayGoesTogether) {
                                  "durable 2 in 1", "flushed", "answer 1", "answer 2"}));
   EXPECT_EQ(writer->flush_times().count(), 2u);
   EXPECT_GT(writer->flush_times().sum(), core::Time(0));
+}
+
+TEST_F(WalWriterTest, ClientsThatWaitForTheirResponsesShareOneFlush) {
+  constexpr int kClients = 16;
+  constexpr int kRounds = 50;
+  open(1);
+  wals.faults().least_latency = wals.faults().most_latency = std::chrono::milliseconds(10);
+  for (int number = 0; number < kClients; ++number) {
+    world.spawn(kNode, append_in_turn(core::Time(500 * number), kRounds));
+  }
+  world.run_for(seconds(9));
+  EXPECT_EQ(std::ranges::count(events.heard, "answer 0"), kClients * kRounds);
+  EXPECT_LT(writer->flush_times().count(), kRounds + 5u);
 }
 
 TEST_F(WalWriterTest, AProofHasARecordOfItsOwn) {

@@ -68,6 +68,17 @@ TEST_F(HeartbeatTest, BeatsGoOnAfterTheLogWasAway) {
   EXPECT_FALSE(over_);
 }
 
+TEST_F(HeartbeatTest, AStalledBeatIsNotFollowedByAnotherAtOnce) {
+  world_.run_for(seconds(1));
+  world_.pause(kNode);
+  world_.run_for(seconds(12));
+  world_.resume(kNode);
+  world_.run_for(seconds(2));
+  EXPECT_EQ(row().beats, 1u);
+  world_.run_for(seconds(4));
+  EXPECT_EQ(row().beats, 2u);
+}
+
 TEST_F(HeartbeatTest, AFencedNodeNoticesAtOnce) {
   propose(cluster::RegisterNode{.node = kJudge.node, .address = "http://judge"});
   propose(cluster::FenceNode{.by = kJudge, .life = heartbeat_.life(), .beats = row().beats});

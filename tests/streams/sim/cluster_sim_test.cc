@@ -28,7 +28,7 @@ void run_seed(std::uint64_t seed, Reached& reached, std::size_t nodes = 0) {
   ClusterOptions options = ClusterOptions::draw(seed);
   if (nodes > 0) options.nodes = nodes;
   options.prints = setting("SIM_PRINT", 0) > 0;
-  ClusterRun run(seed, options, make_chains);
+  ClusterRun run(seed, options, wals_for_seed(seed, options.node.newest_format));
   const std::string broken = run.run();
   for (const auto& [what, times] : run.reached()) reached[what] += times;
   ASSERT_EQ(broken, "") << run.log_tail();

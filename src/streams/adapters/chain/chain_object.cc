@@ -14,7 +14,6 @@ namespace {
 constexpr std::string_view kMagic = "CWCO";
 constexpr std::size_t kChainCrcAt = kChainHeader - 4;
 constexpr std::string_view kOriginMagic = "CWOR";
-constexpr std::size_t kOriginSize = 56;
 
 }  // namespace
 
@@ -91,7 +90,7 @@ std::string encode_chain_origin(const ports::WalOrigin& origin) {
 }
 
 std::optional<ports::WalOrigin> decode_chain_origin(std::string_view bytes) {
-  if (bytes.size() != kOriginSize) return {};
+  if (bytes.size() != kChainOriginSize) return {};
   const auto checked = core::before_crc32c(bytes);
   if (!checked) return {};
   core::ByteReader in(*checked);
@@ -105,6 +104,21 @@ std::optional<ports::WalOrigin> decode_chain_origin(std::string_view bytes) {
   origin.log_index = core::Index{in.le<std::uint64_t>()};
   origin.log_checksum = in.le<std::uint64_t>();
   return origin;
+}
+
+core::Result<ports::WalOrigin> check_chain_origin(const WalOwner& owner, std::string_view bytes) {
+  const std::string name = chain_origin_name(owner);
+  const auto origin = decode_chain_origin(bytes);
+  if (!origin) {
+    return core::fail(core::Errc::corrupt,
+                      fmt::format("WAL object {} is corrupt; restore it from a backup", name));
+  }
+  if (origin->cluster == owner.cluster && origin->life == owner.life) return *origin;
+  return core::fail(
+      core::Errc::corrupt,
+      fmt::format(
+          "WAL object {} is in the wrong location: it belongs to cluster {}, node {} epoch {}",
+          name, text_of(origin->cluster), raw(origin->life.node), raw(origin->life.epoch)));
 }
 
 ChainObject decode_chain_object(const core::Bytes& bytes) {

@@ -21,6 +21,7 @@ inline constexpr std::size_t kMaxChainDepth = 8;
 // the header again, so that no single damaged place hides how the chain goes on.
 
 inline constexpr std::size_t kChainHeader = 96;
+inline constexpr std::size_t kChainOriginSize = 56;
 inline constexpr std::uint16_t kChainVersion = 2;
 
 enum class ChainKind : std::uint8_t {
@@ -60,6 +61,8 @@ std::uint16_t other_chain_version(std::string_view bytes);
 /// that is not there.
 std::string encode_chain_origin(const ports::WalOrigin& origin);
 std::optional<ports::WalOrigin> decode_chain_origin(std::string_view bytes);
+/// Decodes the origin of `owner`. corrupt: it is damaged, or belongs to another WAL.
+core::Result<ports::WalOrigin> check_chain_origin(const WalOwner& owner, std::string_view bytes);
 
 /// A whole object as read back.
 struct ChainObject {

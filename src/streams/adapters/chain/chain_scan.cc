@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "base/core/encoding/number.h"
 #include "streams/adapters/chain/chain_store.h"
 
 // The read-only half of ChainStore, for the WALs of other nodes.
@@ -12,32 +11,7 @@ namespace {
 
 constexpr std::size_t kBytesAtOnce = 4u << 20;
 
-/// `path` is `{node}/{epoch}/...`.
-std::optional<core::Life> life_in(std::string_view path) {
-  const std::size_t first = path.find('/');
-  const std::size_t second = path.find('/', first + 1);
-  if (second == std::string_view::npos) return std::nullopt;
-  const auto node = core::parse_number<std::uint32_t>(path.substr(0, first));
-  const auto epoch = core::parse_number<std::uint64_t>(path.substr(first + 1, second - first - 1));
-  if (!node || !epoch) return std::nullopt;
-  return core::Life{core::NodeId{*node}, core::Epoch{*epoch}};
-}
-
 }  // namespace
-
-ports::Task<core::Result<std::vector<ports::ListedWal>>> ChainStore::list_all() {
-  const std::string folder = fmt::format("wal/{}/", text_of(cluster_));
-  CO_TRY(const auto objects, co_await store_.list(folder));
-  std::map<core::Life, bool> removed;
-  for (const ports::ObjectInfo& object : objects) {
-    const auto life = life_in(std::string_view(object.name).substr(folder.size()));
-    if (life) removed[*life] |= object.name.ends_with("/removed");
-  }
-  std::vector<ports::ListedWal> listed;
-  listed.reserve(removed.size());
-  for (const auto& [life, is_removed] : removed) listed.push_back({life, is_removed});
-  co_return listed;
-}
 
 ports::Task<core::Result<ports::WalOrigin>> ChainStore::scan(
     core::Life life, std::function<void(const ports::WalRecord&)> visit) {

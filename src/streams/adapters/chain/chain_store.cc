@@ -4,16 +4,10 @@
 
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>
-#include <charconv>
-#include <set>
 #include <utility>
 
-#include "base/core/check.h"
 #include "base/ports/side_by_side.h"
 #include "streams/adapters/chain/chain_walk.h"
-#include "streams/adapters/store_probe.h"
-#include "streams/adapters/wal_read_plan.h"
-#include "streams/ports/store_claim.h"
 #include "streams/ports/wal_length.h"
 
 namespace adapters {
@@ -23,16 +17,9 @@ using core::fail;
 
 namespace {
 
-constexpr std::size_t kReadsSideBySide = 64;
 /// What a takeover keeps of a log for its replay: more than a log has that is trimmed in time.
 constexpr std::uint64_t kMostKept = 64 << 20;
 constexpr std::uint64_t kSealAhead = 16;
-
-std::vector<core::Bytes> one_part(std::string content) {
-  std::vector<core::Bytes> parts;
-  parts.emplace_back(std::move(content));
-  return parts;
-}
 
 ports::WalRecord record_of(const WalOwner& owner, const Chain::Link& link,
                            const core::Bytes& bytes) {
@@ -49,75 +36,27 @@ ports::WalRecord record_of(const WalOwner& owner, const Chain::Link& link,
   return record;
 }
 
+core::BackoffOptions patience_of(const ChainOptions& options) {
+  core::BackoffOptions patience = options.backoff;
+  if (options.is_alone) patience.give_up_after = core::Time::zero();
+  return patience;
+}
+
 }  // namespace
 
 ChainStore::ChainStore(ports::ObjectStore& store, ports::Timers& timers, core::Random random,
                        std::string url, ChainOptions options)
-    : store_(store), timers_(timers), random_(random), url_(std::move(url)), options_(options) {}
+    : WalFolders(store, timers, random, {core::StoreKind::chain_wal, std::move(url), {}},
+                 patience_of(options)),
+      options_(options) {}
 
 ChainStore::~ChainStore() = default;
 
-// ---- what the store can do
-// -----------------------------------------------------------------------
-
-ports::Task<core::Result<void>> ChainStore::probe() {
-  return probe_store(store_, timers_, random_, patience(), "wal/probe/");
-}
-
-core::BackoffOptions ChainStore::patience() const {
-  core::BackoffOptions patience = options_.backoff;
-  if (options_.is_alone) patience.give_up_after = core::Time::zero();
-  return patience;
-}
-
-/// Creates `name` with `content`, which it may have already.
-ports::Task<core::Result<void>> ChainStore::put_until_clear(std::string name, std::string content) {
-  const std::vector<core::Bytes> parts = one_part(std::move(content));
-  core::Backoff backoff(patience(), timers_.now());
-  for (;;) {
-    const auto put = co_await store_.put_if_absent(name, parts);
-    if (put || put.error().code == Errc::conflict) co_return core::Result<void>();
-    const bool is_passing =
-        put.error().code == Errc::unavailable || put.error().code == Errc::unknown;
-    if (!is_passing || backoff.has_given_up(timers_.now()))
-      co_return tl::unexpected<core::Error>(put.error());
-    co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
-  }
-}
-
-// ---- create and list
-// -----------------------------------------------------------------------------
-
-ports::Task<core::Result<core::WalPlace>> ChainStore::claim(core::ClusterIdentity cluster,
-                                                            core::StoreId fresh, bool may_be_new) {
-  const ports::StoreClaim wanted{core::StoreKind::chain_wal, cluster, fresh, may_be_new};
-  CO_TRY(const core::Marker marker, co_await ports::claim_store(store_, wanted));
-  cluster_ = cluster;
-  co_return core::WalPlace{marker.kind, url_, marker.store};
-}
-
 ports::Task<core::Result<std::unique_ptr<ports::Wal>>> ChainStore::create(ports::WalOrigin origin) {
-  CHECK(cluster_.is_known() && origin.cluster == cluster_);
-  const WalOwner owner = owner_of(origin.life);
-  CO_TRY(const auto objects, co_await store_.list(chain_folder(owner)));
-  if (!objects.empty() && objects.front().name != chain_origin_name(owner)) {
-    co_return fail(Errc::conflict,
-                   fmt::format("WAL {} already exists: node {} has used this epoch before",
-                               objects.front().name, raw(origin.life.node)));
-  }
-  // A try whose answer was lost has made the same.
-  const std::string content = encode_chain_origin(origin);
-  CO_TRY_VOID(co_await put_until_clear(chain_origin_name(owner), content));
-  CO_TRY(const core::Bytes there,
-         co_await store_.get_range(chain_origin_name(owner), 0, content.size() + 1));
-  if (objects.size() > 1 || there.view() != content || !created_.insert(origin.life).second) {
-    co_return fail(Errc::conflict,
-                   fmt::format("WAL {} already exists: node {} has used this epoch before",
-                               chain_folder(owner), raw(origin.life.node)));
-  }
+  CO_TRY_VOID(co_await create_folder(origin, ""));
   const auto executor = co_await ports::asio::this_coro::executor;
   std::unique_ptr<ports::Wal> wal = std::make_unique<ChainWal>(
-      executor, store_, timers_, core::Random(random_.next()), owner, options_);
+      executor, store_, timers_, core::Random(random_.next()), owner_of(origin.life), options_);
   co_return wal;
 }
 
@@ -129,29 +68,8 @@ ports::Task<core::Result<std::optional<ports::WalOrigin>>> ChainStore::origin(co
   co_return std::optional(walk->origin);
 }
 
-ports::Task<core::Result<std::vector<core::Life>>> ChainStore::lives(core::NodeId node) {
-  const std::string folder = fmt::format("wal/{}/{}/", text_of(cluster_), raw(node));
-  CO_TRY(const auto objects, co_await store_.list(folder));
-  std::map<core::Life, std::size_t> counts;
-  std::set<core::Life> removed;
-  for (const ports::ObjectInfo& object : objects) {
-    const char* begin = object.name.data() + folder.size();
-    const char* end = object.name.data() + object.name.size();
-    std::uint64_t epoch = 0;
-    const auto [stop, error] = std::from_chars(begin, end, epoch);
-    if (error != std::errc() || stop == end || *stop != '/') continue;
-    const core::Life life{node, core::Epoch{epoch}};
-    counts[life] += 1;
-    if (std::string_view(stop, static_cast<std::size_t>(end - stop)) == "/removed") {
-      removed.insert(life);
-    }
-  }
-  std::vector<core::Life> found;
-  for (const auto& [life, count] : counts) {
-    // Only the mark, the origin and the seal: removed to the end.
-    if (!removed.contains(life) || count > 3) found.push_back(life);
-  }
-  co_return found;
+bool ChainStore::has_leftovers(const std::vector<ports::ObjectInfo>& folder) const {
+  return folder.size() > 3;  // The mark, the origin and the seal stay.
 }
 
 // ---- ended lives
@@ -167,7 +85,7 @@ ports::Task<core::Result<void>> ChainStore::put_seal(core::Life ended, std::uint
   seal.confirmed = confirmed;
   seal.first = first;
   const std::string encoded = encode_chain_header(seal);
-  std::vector<core::Bytes> parts = one_part(encoded + encoded);
+  std::vector<core::Bytes> parts(1, core::Bytes(encoded + encoded));
   co_return co_await store_.put_if_absent(chain_name(owner_of(ended), number), std::move(parts));
 }
 
@@ -187,8 +105,8 @@ ports::Task<core::Result<void>> ChainStore::take_over_complete(core::Life ended,
   for (;;) {
     auto chain = co_await walk->follow();
     if (chain && chain->length() < length) {
-      const std::string place =
-          fmt::format("{} before object {}", url_, chain_name(owner_of(ended), chain->next_number));
+      const std::string place = fmt::format("{} before object {}", url(),
+                                            chain_name(owner_of(ended), chain->next_number));
       co_return tl::unexpected(ports::truncated_wal(ended, place, chain->length(), length));
     }
     if (chain && chain->is_sealed) {
@@ -309,36 +227,12 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_record
   co_return records;
 }
 
-ports::Task<core::Result<std::vector<core::Bytes>>> ChainStore::read(
-    core::Life life, std::vector<ports::WalLocation> locations) {
-  const std::vector<WalReadRun> runs = plan_wal_reads(locations);
-  using Read = core::Result<core::Bytes>;
-  const auto one = [this, life, runs](std::size_t i) {
-    return store_.get_range(chain_name(owner_of(life), runs[i].file), runs[i].position,
-                            runs[i].length);
-  };
-  std::vector<Read> read = co_await ports::side_by_side<Read>(runs.size(), kReadsSideBySide, one);
-  std::vector<core::Bytes> found;
-  for (std::size_t r = 0; r < runs.size(); ++r) {
-    const WalReadRun& run = runs[r];
-    CO_TRY(const core::Bytes bytes, std::move(read[r]));
-    if (bytes.size() < run.length) {
-      co_return fail(Errc::corrupt, fmt::format("WAL object {} is truncated: it ends at byte {}, "
-                                                "before the end of the data at position {}",
-                                                chain_name(owner_of(life), run.file),
-                                                run.position + bytes.size(), run.position));
-    }
-    cut_wal_run(run, locations, bytes, found);
-  }
-  co_return found;
-}
-
 ports::Task<core::Result<void>> ChainStore::remove(core::Life ended) {
   const auto sealed = co_await sealed_chain(ended);
   if (!sealed && sealed.error().code == Errc::not_found) co_return core::Result<void>();
   CO_TRY(const ChainPtr chain, sealed);
   const std::string folder = chain_folder(owner_of(ended));
-  CO_TRY_VOID(co_await put_until_clear(folder + "removed", ""));
+  CO_TRY_VOID(co_await mark_removed(ended));
   CO_TRY(const auto objects, co_await store_.list(folder));
   std::vector<std::string> names;
   for (const ports::ObjectInfo& object : objects) {

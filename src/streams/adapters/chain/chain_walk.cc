@@ -72,19 +72,7 @@ ports::Task<core::Result<void>> ChainWalk::read_origin(Chain& chain) {
             name, chain_name(owner_, sizes_.begin()->first)));
   }
   if (!bytes) co_return tl::unexpected<core::Error>(bytes.error());
-  const auto origin = decode_chain_origin(bytes->view());
-  if (!origin) {
-    co_return fail(Errc::corrupt,
-                   fmt::format("WAL object {} is corrupt; restore it from a backup", name));
-  }
-  if (origin->cluster != owner_.cluster || origin->life != owner_.life) {
-    co_return fail(
-        Errc::corrupt,
-        fmt::format(
-            "WAL object {} is in the wrong location: it belongs to cluster {}, node {} epoch {}",
-            name, text_of(origin->cluster), raw(origin->life.node), raw(origin->life.epoch)));
-  }
-  chain.origin = *origin;
+  CO_TRY(chain.origin, check_chain_origin(owner_, bytes->view()));
   co_return core::Result<void>();
 }
 

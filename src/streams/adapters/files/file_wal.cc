@@ -30,7 +30,8 @@ FileWal::~FileWal() = default;
 ports::Task<Appended> FileWal::append(std::vector<core::Bytes> parts) {
   return asio::async_initiate<const asio::use_awaitable_t<>, void(Appended)>(
       [this](auto handler, std::vector<core::Bytes> taken) {
-        thread_->append(std::move(taken), completion_of(std::move(handler)));
+        thread_->append(std::move(taken), std::exchange(expects_readers_, false),
+                        completion_of(std::move(handler)));
       },
       asio::use_awaitable, std::move(parts));
 }

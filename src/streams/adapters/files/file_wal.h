@@ -20,10 +20,12 @@ class FileWal final : public ports::Wal {
   ports::Task<core::Result<ports::WalRecord>> append(std::vector<core::Bytes> parts) override;
   ports::Task<core::Result<void>> trim(std::uint64_t first_needed) override;
   ports::Task<core::Result<void>> end_segment() override;
+  void expect_readers() override { expects_readers_ = true; }
 
  private:
   std::shared_ptr<WalThread> thread_;
   std::shared_ptr<WorkerPool> pool_;
+  bool expects_readers_ = false;
 };
 
 }  // namespace adapters

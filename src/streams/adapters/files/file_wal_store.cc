@@ -70,6 +70,24 @@ auto look_patiently(const FileWalOptions& options, const Look& look) {
   }
 }
 
+/// A writer that was killed before its sync leaves a record in the page cache, which a replay makes
+/// visible. The newest segment may have been prepared ahead.
+core::Result<void> sync_newest_segments(const std::string& directory) {
+  TRY(std::vector<std::string> names, list_directory(directory));
+  std::erase_if(names, [](const std::string& name) { return !segment_number(name); });
+  std::ranges::sort(names, std::greater<>());
+  names.resize(std::min<std::size_t>(names.size(), 2));
+  for (const std::string& name : names) {
+    const std::string path = fmt::format("{}/{}", directory, name);
+    // The replay reports a segment that cannot be opened.
+    const File segment = File::open(path, O_RDONLY);
+    if (segment && ::fdatasync(segment.fd()) != 0 && errno != EROFS && errno != EINVAL) {
+      return disk_failure("cannot sync", path, errno);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 core::Result<std::unique_ptr<FileWalStore>> FileWalStore::open(std::string root,
@@ -288,6 +306,7 @@ core::Result<void> FileWalStore::seal(core::Life ended) {
             "WAL {} does not exist: it was removed, or its node used a different WAL directory",
             path));
   }
+  TRY_VOID(sync_newest_segments(path));
   const File mark = File::open(path + kSealed, O_WRONLY | O_CREAT);
   const int error = errno;
   if (!mark && error != ENOSPC && error != EDQUOT && error != EROFS) {

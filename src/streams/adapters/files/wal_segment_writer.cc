@@ -70,12 +70,25 @@ core::Result<std::unique_ptr<WalSegmentWriter>> WalSegmentWriter::create(
 int WalSegmentWriter::open_and_reserve() {
   const int flags = O_RDWR | O_CREAT | O_TRUNC;  // What a failed try left is nobody's.
   file_ = File::open(path_, flags | O_DIRECT);
-  if (!file_ && errno == EINVAL) file_ = File::open(path_, flags);
+  can_bypass_cache_ = file_ || errno != EINVAL;
+  if (!can_bypass_cache_) file_ = File::open(path_, flags);
   if (!file_) return errno;
   const auto size = static_cast<off_t>(header_.size);
   if (::fallocate(file_.fd(), 0, 0, size) == 0) return 0;
   if (errno != EOPNOTSUPP) return errno;
   return ::ftruncate(file_.fd(), size) == 0 ? 0 : errno;
+}
+
+void WalSegmentWriter::use_page_cache(bool is_wanted) {
+  if (!can_bypass_cache_ || is_wanted == is_cached_) return;
+  if (::fcntl(file_.fd(), F_SETFL, is_wanted ? 0 : O_DIRECT) == 0) is_cached_ = is_wanted;
+}
+
+/// After a failed sync, the page cache has a record that the disk lacks. The next start must not
+/// read it from there.
+void WalSegmentWriter::die(const char* what, int error) const {
+  (void)::posix_fadvise(file_.fd(), 0, 0, POSIX_FADV_DONTNEED);
+  die_of_disk(what, path_, error);
 }
 
 int WalSegmentWriter::write_blocks(const char* from, std::size_t length, std::uint64_t position,
@@ -95,7 +108,7 @@ int WalSegmentWriter::write_blocks(const char* from, std::size_t length, std::ui
     length -= static_cast<std::size_t>(wrote);
     position += static_cast<std::uint64_t>(wrote);
   }
-  if (sync && !can_sync_each_write_) sync_or_die(file_.fd(), path_);
+  if (sync && !can_sync_each_write_ && ::fdatasync(file_.fd()) != 0) die("cannot sync", errno);
   return 0;
 }
 
@@ -144,13 +157,16 @@ int WalSegmentWriter::write_record(RecordHeader record, const std::vector<core::
     return flush(true);
   }
   if (const int error = flush(false); error != 0) return error;
-  sync_or_die(file_.fd(), path_);
+  if (::fdatasync(file_.fd()) != 0) die("cannot sync", errno);
   return 0;
 }
 
 core::Result<std::uint64_t> WalSegmentWriter::write(std::uint64_t sequence,
                                                     const std::vector<core::Bytes>& parts,
-                                                    std::uint64_t length, AlignedBuffer& buffer) {
+                                                    std::uint64_t length, AlignedBuffer& buffer,
+                                                    bool expects_readers) {
+  // Small records are copied to a data object, which is then in the cache anyway.
+  use_page_cache(expects_readers && length >= kLargeRecord);
   RecordHeader record;
   record.sequence = sequence;
   record.length = length;
@@ -169,7 +185,7 @@ core::Result<std::uint64_t> WalSegmentWriter::write(std::uint64_t sequence,
     sync_or_die(file_.fd(), path_);
     return disk_failure("cannot write WAL segment", path_, error);
   }
-  if (error != 0) die_of_disk("cannot write", path_, error);
+  if (error != 0) die("cannot write", error);
   const std::uint64_t payload_at = position_ + kRecordHeader;
   newest_size_ = record_size(length);
   position_ += newest_size_;

@@ -48,9 +48,10 @@ class WalSegmentWriter {
   bool is_half_full() const { return is_finished_ || position_ > end_ / 2; }
 
   /// Durable on return; gives the position of the payload. full: nothing of it stays, and the
-  /// segment takes no more.
+  /// segment takes no more. A large record stays in the page cache if it `expects_readers`.
   core::Result<std::uint64_t> write(std::uint64_t sequence, const std::vector<core::Bytes>& parts,
-                                    std::uint64_t length, AlignedBuffer& buffer);
+                                    std::uint64_t length, AlignedBuffer& buffer,
+                                    bool expects_readers = false);
 
   /// Says in the footer that the log goes on elsewhere, durable on return. Nothing is written here
   /// any more. full: try again before anything is written elsewhere.
@@ -66,6 +67,8 @@ class WalSegmentWriter {
       : path_(std::move(path)), header_(header), end_(header.size - kWalBlock) {}
 
   int open_and_reserve();
+  void use_page_cache(bool is_wanted);
+  [[noreturn]] void die(const char* what, int error) const;
   int write_blocks(const char* from, std::size_t length, std::uint64_t position, bool sync);
   int write_record(RecordHeader record, const std::vector<core::Bytes>& parts,
                    AlignedBuffer& buffer);
@@ -78,6 +81,8 @@ class WalSegmentWriter {
   std::uint64_t overwritten_ = 0;       // Blocks before this have been written at least once.
   std::uint64_t newest_size_ = 0;       // Of the last record, with its padding.
   bool can_sync_each_write_ = true;
+  bool can_bypass_cache_ = true;
+  bool is_cached_ = false;
   bool is_finished_ = false;
 };
 

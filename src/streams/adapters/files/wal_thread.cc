@@ -39,8 +39,8 @@ WalThread::~WalThread() {
   }
 }
 
-void WalThread::append(std::vector<core::Bytes> parts, Done done) {
-  enqueue(Job{std::move(parts), std::move(done)});
+void WalThread::append(std::vector<core::Bytes> parts, bool expects_readers, Done done) {
+  enqueue(Job{std::move(parts), std::move(done), expects_readers});
 }
 
 void WalThread::end_segment(Done done) {
@@ -117,7 +117,7 @@ void WalThread::run() {
 }
 
 core::Result<ports::WalRecord> WalThread::carry_out(const Job& job) {
-  if (!job.ends_segment) return write(job.parts);
+  if (!job.ends_segment) return write(job.parts, job.expects_readers);
   if (ranges().back().first < next_sequence_) TRY_VOID(rotate(0));
   return ports::WalRecord{};
 }
@@ -163,12 +163,14 @@ core::Result<void> WalThread::rotate(std::uint64_t payload) {
   return {};
 }
 
-core::Result<ports::WalRecord> WalThread::write(const std::vector<core::Bytes>& parts) {
+core::Result<ports::WalRecord> WalThread::write(const std::vector<core::Bytes>& parts,
+                                                bool expects_readers) {
   const std::uint64_t length = core::total_size(parts);
   if (!current_->has_room(length)) TRY_VOID(rotate(length));
   ports::WalRecord record;
   record.sequence = next_sequence_;
-  TRY(record.location.position, current_->write(next_sequence_, parts, length, buffer_));
+  TRY(record.location.position,
+      current_->write(next_sequence_, parts, length, buffer_, expects_readers));
   record.location.file = current_->header().number;
   record.location.length = length;
   next_sequence_ += 1;

@@ -36,7 +36,7 @@ class WalThread {
   /// Finishes the append under way; those behind it are answered `unavailable`.
   ~WalThread();
 
-  void append(std::vector<core::Bytes> parts, Done done);
+  void append(std::vector<core::Bytes> parts, bool expects_readers, Done done);
 
   /// Continues in a new segment, unless the present one is empty. `done` gets an empty record.
   void end_segment(Done done);
@@ -52,6 +52,7 @@ class WalThread {
   struct Job {
     std::vector<core::Bytes> parts;
     Done done;
+    bool expects_readers = false;
     bool ends_segment = false;
   };
 
@@ -60,7 +61,7 @@ class WalThread {
   std::vector<SegmentRange> ranges();
   void run();
   bool do_idle_work();
-  core::Result<ports::WalRecord> write(const std::vector<core::Bytes>& parts);
+  core::Result<ports::WalRecord> write(const std::vector<core::Bytes>& parts, bool expects_readers);
   core::Result<void> rotate(std::uint64_t payload);
   core::Result<std::unique_ptr<WalSegmentWriter>> make_segment(std::uint64_t payload);
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "base/adapters/clock/asio_timers.h"
-#include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_wal_store.h"
+#include "streams/cli/server/chain_place.h"
 #include "streams/cli/server/object_stores.h"
 #include "streams/ports/access_refusal.h"
 
@@ -39,8 +39,7 @@ core::Result<InspectedWals> open_as_found(const std::string& url, ports::Timers&
   TRY(opened.objects, open_objects_as_found(place, timers));
   adapters::ChainOptions options;
   options.is_only_looking = true;
-  opened.wals =
-      std::make_unique<adapters::ChainStore>(*opened.objects, timers, random, url, options);
+  opened.wals = shared_wals_in(*opened.objects, timers, random, url, options);
   return opened;
 }
 

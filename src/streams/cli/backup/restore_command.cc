@@ -15,6 +15,7 @@
 #include "streams/cli/server/object_stores.h"
 #include "streams/cli/server/serve_options.h"
 #include "streams/cli/stream_commands.h"
+#include "streams/model/features.h"
 #include "streams/model/plan/retention_plan.h"
 #include "streams/node/repository/backup_restorer.h"
 #include "streams/node/repository/restore_claim.h"
@@ -154,7 +155,9 @@ drivers::RestoreRequest restore_request(const RestoreOptions& options) {
           .owners = options.nodes,
           .fresh_cluster = {system_random_number() | 1, system_random_number()},
           .fresh_store = {system_random_number() | 1, system_random_number()},
-          .database = database_name(options.destination)};
+          .database = database_name(options.destination),
+          .least_format =
+              is_rados(options.destination.wal.path) ? stream::feature::kSegmentWal.level : 0};
 }
 
 ports::Task<core::Result<int>> restore_from_repository(const RepositoryCall& call,

@@ -7,7 +7,6 @@
 
 #include "base/adapters/files/file.h"
 #include "base/cli/command.h"
-#include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_wal_store.h"
 #include "streams/adapters/postgres/log/postgres_log.h"
 #include "streams/adapters/sqlite/log_file.h"
@@ -103,8 +102,8 @@ core::Result<void> RecoveryStores::open_wals(bool is_survey) {
   // A missing directory may be a mistyped one, but a new PostgreSQL database just has no table.
   const auto inspect = is_postgres(path) ? open_objects_or_empty : open_objects_as_found;
   TRY(wal_objects_, is_survey ? inspect(path, timers_) : open_objects(path, timers_));
-  wals_ = std::make_unique<adapters::ChainStore>(
-      *wal_objects_, timers_, core::Random(system_random_number()), chain_url(path));
+  wals_ =
+      shared_wals_in(*wal_objects_, timers_, core::Random(system_random_number()), chain_url(path));
   return {};
 }
 

@@ -7,6 +7,7 @@
 #include "base/core/check.h"
 #include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
+#include "streams/adapters/segments/segment_wal_store.h"
 #include "streams/cli/server/object_stores.h"
 
 namespace app {
@@ -31,13 +32,25 @@ core::Result<std::unique_ptr<ports::ObjectStore>> open_database(const std::strin
 }  // namespace
 
 std::string chain_url(const std::string& place) {
-  if (is_s3(place)) return place;
+  if (is_s3(place) || is_rados(place)) return place;
   if (is_postgres(place)) {
     const auto database = adapters::parse_postgres_url(place);
     CHECK(database);  // It is of this node's own flags.
     return database->bare_url;
   }
   return std::string(kDirectory) + std::filesystem::absolute(place).lexically_normal().string();
+}
+
+std::unique_ptr<adapters::WalFolders> shared_wals_in(ports::ObjectStore& objects,
+                                                     ports::Timers& timers, core::Random random,
+                                                     std::string url,
+                                                     adapters::ChainOptions options) {
+  if (auto* segments = dynamic_cast<ports::SegmentStore*>(&objects)) {
+    return std::make_unique<adapters::SegmentWalStore>(
+        *segments, timers, random, std::move(url),
+        adapters::SegmentWalOptions{.is_only_looking = options.is_only_looking});
+  }
+  return std::make_unique<adapters::ChainStore>(objects, timers, random, std::move(url), options);
 }
 
 core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std::string& url,
@@ -54,7 +67,7 @@ core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std:
     return core::fail(core::Errc::unavailable, "the write-ahead log is at " + url +
                                                    ", which is not a directory on this machine");
   }
-  if (!is_directory && !is_s3(url) && !is_postgres(url)) {
+  if (!is_directory && is_path(url)) {
     return core::fail(core::Errc::unavailable, "the write-ahead log is at " + url +
                                                    ", where no other node can take it over");
   }
@@ -65,7 +78,7 @@ core::Result<std::shared_ptr<ports::WalStore>> open_chains_of_another(const std:
     TRY(opened->objects,
         is_read_only ? open_objects_as_found(place, timers) : open_objects(place, timers));
   }
-  opened->chains = std::make_unique<adapters::ChainStore>(*opened->objects, timers, random, url);
+  opened->chains = shared_wals_in(*opened->objects, timers, random, url);
   return std::shared_ptr<ports::WalStore>(opened, opened->chains.get());
 }
 

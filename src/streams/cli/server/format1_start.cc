@@ -14,7 +14,7 @@ core::Result<void> convert_format1(const ServeOptions& options, core::Random& ra
                   .objects = options.storage_path,
                   .wal = wal,
                   .is_wal_chain = options.wal.kind == WalKind::chain,
-                  .is_local = !is_s3(options.storage_path) && !is_s3(wal) && !is_postgres(wal)},
+                  .is_local = !is_s3(options.storage_path) && is_path(wal)},
        .node = options.node_id,
        .label = options.cluster_id,
        .format_level = options.newest_format,

@@ -17,6 +17,7 @@
 #include "streams/adapters/memory/empty_store.h"
 #include "streams/adapters/postgres/postgres_store.h"
 #include "streams/adapters/postgres/schema.h"
+#include "streams/adapters/rados/rados_store.h"
 #include "streams/adapters/s3/probe_bucket.h"
 #include "streams/adapters/s3/s3_store.h"
 #include "streams/ports/access_refusal.h"
@@ -63,6 +64,11 @@ core::Result<std::unique_ptr<adapters::S3Store>> open_bucket(
       std::move(place), settings, timers, core::Random(system_random_number()), std::move(options));
 }
 
+Opened open_pool(const std::string& url) {
+  TRY(auto pool, adapters::parse_rados_url(url));
+  return std::make_unique<adapters::RadosStore>(std::move(pool));
+}
+
 /// A network file system dates a new file by the clock of its server.
 std::optional<core::WallMs> file_system_time(const std::string& directory) {
   std::string path = directory + "/.clock-XXXXXX";
@@ -85,6 +91,14 @@ bool is_postgres(const std::string& place) {
   return place.starts_with("postgres://") || place.starts_with("postgresql://");
 }
 
+bool is_rados(const std::string& place) {
+  return place.starts_with(adapters::kRadosScheme);
+}
+
+bool is_path(const std::string& place) {
+  return !is_s3(place) && !is_postgres(place) && !is_rados(place);
+}
+
 core::Result<void> check_credentials(const std::string& flag, const std::string& place) {
   if (!is_s3(place)) return {};
   // A malformed URL may contain a secret, so that error does not repeat the URL.
@@ -99,6 +113,7 @@ core::Result<void> check_credentials(const std::string& flag, const std::string&
 Opened open_objects(const std::string& place, ports::Timers& timers,
                     std::optional<std::size_t> bucket_connections) {
   if (is_s3(place)) return open_bucket(place, timers, bucket_connections);
+  if (is_rados(place)) return open_pool(place);
   if (is_postgres(place)) {
     TRY(auto database, adapters::parse_postgres_url(place));
     return adapters::PostgresStore::open(std::move(database));
@@ -107,6 +122,7 @@ Opened open_objects(const std::string& place, ports::Timers& timers,
 }
 
 Opened open_objects_as_found(const std::string& place, ports::Timers& timers) {
+  if (is_rados(place)) return open_pool(place);
   if (is_s3(place)) {
     TRY_VOID(load_credentials(place).map_error(ports::as_access_refusal));
     return open_bucket(place, timers);
@@ -124,7 +140,7 @@ Opened open_objects_or_empty(const std::string& place, ports::Timers& timers) {
   if (is_postgres(place)) {
     TRY(const auto database, adapters::parse_postgres_url(place));
     TRY(exists, adapters::has_object_table(database));
-  } else if (!is_s3(place)) {
+  } else if (is_path(place)) {
     std::error_code error;
     const auto status = std::filesystem::status(place, error);
     exists = std::filesystem::is_directory(status) || !std::filesystem::status_known(status);

@@ -12,13 +12,16 @@ namespace app {
 
 bool is_s3(const std::string& place);
 bool is_postgres(const std::string& place);
+bool is_rados(const std::string& place);
+/// Whether `place` is none of these.
+bool is_path(const std::string& place);
 
 /// Whether there are credentials for the bucket that `flag` names; asks nobody, writes nothing.
 /// Nothing to do for a directory.
 core::Result<void> check_credentials(const std::string& flag, const std::string& place);
 
-/// The object store at `place`, a directory, an s3:// or a postgres:// URL. The timers must outlive
-/// it. An error says what is wrong; of a bucket nothing is asked yet.
+/// The object store at `place`, a directory or an s3://, postgres:// or rados:// URL. The timers
+/// must outlive it. An error says what is wrong; of a bucket nothing is asked yet.
 core::Result<std::unique_ptr<ports::ObjectStore>> open_objects(
     const std::string& place, ports::Timers& timers,
     std::optional<std::size_t> bucket_connections = std::nullopt);

@@ -45,8 +45,9 @@ std::vector<FlagSpec> storage_flags() {
        "Object store location: file://DIR or s3://BUCKET/PREFIX?endpoint=URL (default: objects in "
        "--data-dir)"},
       {"wal", "URL", "",
-       "WAL location: file://DIR, chain+file://DIR (a directory shared by all nodes), s3://... or "
-       "postgres://...; change it only after a clean shutdown (default: the --storage bucket, or "
+       "WAL location: file://DIR, chain+file://DIR (a directory shared by all nodes), s3://..., "
+       "rados://USER@POOL or postgres://...; change it only after a clean shutdown (default: the "
+       "--storage bucket, or "
        "wal in --data-dir)"},
       {"pause-retention", "", "",
        "Delete nothing by retention, TTL or expiry time on this node, for example to inspect a "
@@ -77,6 +78,9 @@ std::vector<FlagSpec> cluster_flags() {
        "Time between this node's heartbeats; use at most a third of --node-timeout-sec"},
       {"node-timeout-sec", "DURATION", "30s",
        "Time without a heartbeat after which a node is fenced and its streams fail over"},
+      {"wal-stall-timeout", "DURATION", "",
+       "Time after which a node exits if its WAL hangs and another node's does not (default: "
+       "--node-timeout-sec)"},
       {"lease-ttl-sec", "DURATION", "10s",
        "Time after which another node replaces an unresponsive failover coordinator; use at most "
        "--node-timeout-sec"},
@@ -192,7 +196,8 @@ std::vector<FlagSpec> tuning_flags() {
        "Number of command log entries between snapshots; fewer entries make startup faster"},
       {"wal-segment-bytes", "BYTES", "64MiB", "Size of each segment file of a file:// WAL"},
       {"wal-flush-ms", "DURATION", "",
-       "Minimum time between WAL objects, in milliseconds unless it has a unit; higher values save "
+       "Minimum time between WAL objects, except on file:// and rados://, in milliseconds unless "
+       "it has a unit; higher values save "
        "requests but delay appends (default: "
        "50ms on s3://, otherwise 0)"},
       {"compact-count", "N", "8",

@@ -11,6 +11,7 @@
 #include "base/cli/server/log_lines.h"
 #include "base/core/encoding/duration.h"
 #include "streams/adapters/postgres/place.h"
+#include "streams/adapters/rados/rados_url.h"
 #include "streams/adapters/s3/place.h"
 #include "streams/cli/server/listener_options.h"
 #include "streams/cli/server/log_location.h"
@@ -92,7 +93,14 @@ core::Result<WalUrl> parse_wal(const Flags& flags, const std::string& data_dir,
   }
   const std::string& url = flags.text("wal");
   const std::string choices =
-      "file://DIR, chain+file://DIR, s3://BUCKET or postgres://USER:PASSWORD@HOST/DB";
+      "file://DIR, chain+file://DIR, s3://BUCKET, rados://USER@POOL or "
+      "postgres://USER:PASSWORD@HOST/DB";
+  if (is_rados(url)) {
+    if (const auto pool = adapters::parse_rados_url(url); !pool) {
+      return core::fail(core::Errc::invalid, "--wal rados://...: " + pool.error().context);
+    }
+    return WalUrl{.kind = WalKind::chain, .path = url};
+  }
   if (is_postgres(url)) {
     if (const auto place = adapters::parse_postgres_url(url); !place) {
       return flags.refuse("wal", place.error().context);
@@ -176,6 +184,13 @@ core::Result<void> parse_times(const Flags& flags, ServeOptions& options) {
   if (options.node_timeout <= options.heartbeat_interval) {
     return flags.refuse("node-timeout-sec", "must be greater than --heartbeat-interval-sec (" +
                                                 flags.text("heartbeat-interval-sec") + ")");
+  }
+  if (!flags.text("wal-stall-timeout").empty()) {
+    TRY(options.wal_stall_timeout, flags.seconds("wal-stall-timeout", 10ms));
+    if (*options.wal_stall_timeout < options.node_timeout) {
+      return flags.refuse("wal-stall-timeout", "must be at least --node-timeout-sec (" +
+                                                   flags.text("node-timeout-sec") + ")");
+    }
   }
   TRY(options.lease_ttl, flags.seconds("lease-ttl-sec", 100ms));
   TRY(options.shutdown_drain, flags.seconds("shutdown-drain-sec", 0s));

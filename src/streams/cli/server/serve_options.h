@@ -26,12 +26,12 @@ struct MetaUrl {
 
 enum class WalKind : std::uint8_t {
   local,  // file:// segments of this machine.
-  chain,  // Numbered objects in a shared directory, a bucket or a database.
+  chain,  // Numbered objects in a shared directory, a bucket, a database or a Ceph pool.
 };
 
 struct WalUrl {
   WalKind kind = WalKind::local;
-  std::string path;  // A directory, or an s3:// or postgres:// URL.
+  std::string path;  // A directory, or an s3://, postgres:// or rados:// URL.
   bool operator==(const WalUrl&) const = default;
 };
 
@@ -75,6 +75,7 @@ struct ServeOptions {
   bool relays = false;  // --routing proxy: this node fetches what another one serves.
   core::Time heartbeat_interval{};
   core::Time node_timeout{};
+  std::optional<core::Time> wal_stall_timeout;
   core::Time lease_ttl{};
   core::Time shutdown_drain{};
   core::Time shutdown_timeout{};

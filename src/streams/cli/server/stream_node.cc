@@ -16,7 +16,6 @@
 #include "base/cli/server/process_samples.h"
 #include "base/cli/version.h"
 #include "base/ports/concurrency.h"
-#include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_segments.h"
 #include "streams/adapters/files/file_wal_store.h"
 #include "streams/adapters/postgres/log/postgres_log.h"
@@ -251,7 +250,7 @@ core::Result<void> StreamNode::open_wals() {
     chain.max_in_flight = adapters::kMaxChainDepth;
   }
   chain.is_alone = is_alone();
-  auto chains = std::make_unique<adapters::ChainStore>(*wal_objects_, timers_, random, url, chain);
+  auto chains = shared_wals_in(*wal_objects_, timers_, random, url, chain);
   chains_ = chains.get();
   wals_ = std::move(chains);
   return {};
@@ -259,7 +258,7 @@ core::Result<void> StreamNode::open_wals() {
 
 /// Whether no other process writes to the log, nor to the write-ahead logs.
 bool StreamNode::is_alone() const {
-  return !options_.meta.postgres && !is_s3(options_.wal.path) && !is_postgres(options_.wal.path);
+  return !options_.meta.postgres && is_path(options_.wal.path);
 }
 
 void StreamNode::on_signal(int number) {
@@ -410,6 +409,7 @@ void StreamNode::make_node() {
   node.newest_format = options_.newest_format;
   node.heartbeat_interval = options_.heartbeat_interval;
   node.node_timeout = options_.node_timeout;
+  node.wal_stall_timeout = options_.wal_stall_timeout;
   node.lease_ttl = options_.lease_ttl;
   node.engine = engine_options(options_, descriptors_.object_store);
   node.archive.cleanup_interval = node.engine.cleanup_interval;

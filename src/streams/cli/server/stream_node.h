@@ -34,7 +34,7 @@
 #include "streams/ports/wal.h"
 
 namespace adapters {
-class ChainStore;
+class WalFolders;
 }
 
 namespace app {
@@ -96,7 +96,7 @@ class StreamNode {
   std::unique_ptr<ports::ObjectStore> wal_objects_;  // Of an object chain.
   std::unique_ptr<ports::WalStore> wals_;
   std::unique_ptr<ports::WalSegments> segments_;  // Null unless the WAL and the data are files.
-  adapters::ChainStore* chains_ = nullptr;        // What `wals_` is, if it is object chains.
+  adapters::WalFolders* chains_ = nullptr;        // What `wals_` is, unless it is local.
   std::unique_ptr<ports::Lease> lease_;           // Null: this node is alone.
   core::Random random_;
   adapters::BackgroundWorker cleaner_worker_;  // Outlives node_, and needs logic_.

@@ -19,6 +19,8 @@ constexpr std::size_t kMaxSpareUndo = 1'024;
 
 }  // namespace
 
+constexpr core::Time kBusyAfterFlush = std::chrono::milliseconds(250);
+
 AppendQueue::AppendQueue(EngineContext& context, Uploader& uploader)
     : context_(context),
       uploader_(uploader),
@@ -84,6 +86,7 @@ AppendQueue::Submission AppendQueue::submit(ActiveStream& stream, stream::Append
   stream.submitted += 1;
   const std::uint64_t records = entry.end - entry.base;
   const std::size_t bytes = entry.batch.size();
+  if (request.expects_readers) writer_->wal().expect_readers();
   return {stream.id, records, bytes, writer_->append(std::move(entry))};
 }
 
@@ -191,6 +194,7 @@ void AppendQueue::on_durable(const stream::WalEntry& entry, const WalPlace& plac
 
 void AppendQueue::on_flushed(std::uint64_t sequence) {
   uploader_.trimmer().note_durable(sequence);
+  busy_until_ = context_.ports.timers.now() + kBusyAfterFlush;
   for (auto& [id, update] : std::exchange(updates_, {})) {
     if (ActiveStream* stream = context_.active.find(id)) stream->publish(update);
   }

@@ -55,6 +55,9 @@ class AppendQueue final : private WalWriterEvents {
   /// unknown: the WAL takes too long.
   ports::Task<core::Result<bool>> settled(core::StreamId id);
 
+  /// Whether the WAL was written a moment ago, so that further appends are likely.
+  bool is_busy() const { return context_.ports.timers.now() < busy_until_; }
+
   /// Whether no other node can have taken over from this one yet (rule P06).
   bool is_fresh() const;
   /// Writes to the WAL, at most once a second for all callers together. Success proves that no
@@ -78,6 +81,7 @@ class AppendQueue final : private WalWriterEvents {
   std::unique_ptr<WalWriter> writer_;
   std::optional<core::Error> refusal_;
   Rounds proof_;
+  core::Time busy_until_ = core::Time::min();
   std::map<core::StreamId, std::shared_ptr<stream::TailUpdate>> updates_;  // Of this flush.
   std::vector<std::unique_ptr<std::deque<Undo>>> spare_undo_;  // Empty, to save allocations.
 };

@@ -64,6 +64,7 @@ ports::Task<core::Result<stream::ReadReply>> StreamReader::read(
     std::optional<Confirmation> confirmed, stream::ReadRequest request) {
   if (confirmed) CO_TRY_VOID(*confirmed);
   context_.stats.reads += 1;
+  if (request.busy_bytes > 0 && queue_.is_busy()) request.max_bytes = request.busy_bytes;
   for (;;) {
     // A read restarts a TTL, but the shutdown may have saved the TTLs already.
     if (context_.is_stopping) co_return shutting_down();

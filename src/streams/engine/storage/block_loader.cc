@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <string>
 #include <utility>
 
 #include "base/core/encoding/crc32c.h"
+#include "base/drivers/slice.h"
 #include "base/ports/concurrency.h"
 #include "streams/engine/audit/object_index.h"
 #include "streams/engine/audit/object_inspection.h"
@@ -15,6 +17,8 @@ namespace {
 
 // Bounds the time for verifying one response on the logic thread.
 constexpr std::size_t kMaxLoadsPerRequest = 1'024;
+// The bytes that count as one step of a slice, which then takes less time than a flush.
+constexpr std::size_t kChecksumStep = 128;
 
 bool is_optional_load(LoadReason reason) {
   return reason == LoadReason::readahead || reason == LoadReason::planned;
@@ -44,12 +48,25 @@ ports::Task<core::Result<ObjectTail>> read_object_tail(ports::ObjectStore& store
   co_return co_await load_tail(store, object.name, info.size);
 }
 
-ports::Task<core::Result<ports::CheckedReads::Content>> read_object_range(ports::ObjectStore& store,
-                                                                          std::string name,
-                                                                          std::uint64_t position,
-                                                                          std::uint64_t length) {
+/// Reads the ranges together with their gaps. Other work runs between the steps of the checksums.
+ports::Task<core::Result<ports::CheckedReads::Content>> read_object_range(
+    ports::ObjectStore& store, std::string name, std::uint64_t length,
+    std::vector<ports::CheckedReads::Range> ranges) {
+  const std::uint64_t start = ranges.front().position;
   ports::CheckedReads::Content content;
-  CO_TRY(content.bytes, co_await store.get_range(std::move(name), position, length));
+  CO_TRY(content.bytes, co_await store.get_range(std::move(name), start, length));
+  Slice slice(co_await ports::asio::this_coro::executor);
+  for (const ports::CheckedReads::Range& range : ranges) {
+    if (range.position - start + range.length > content.bytes.size()) break;
+    std::string_view rest = content.bytes.view().substr(range.position - start, range.length);
+    std::uint32_t& checksum = content.crc32c.emplace_back(0);
+    while (!rest.empty()) {
+      const std::string_view step = rest.substr(0, kChecksumStep * Slice::kSteps);
+      if (slice.is_full(step.size() / kChecksumStep)) co_await slice.pause();
+      checksum = core::extend_crc32c(checksum, step);
+      rest.remove_prefix(step.size());
+    }
+  }
   co_return content;
 }
 
@@ -192,16 +209,14 @@ ports::Task<core::Result<BlockLoader::Content>> BlockLoader::send(const Request&
   CO_TRY(const StoredObject object, look_up(first.object));
   std::string name = name_of(object.name);
   stats_.requests += 1;
-  if (!gathers()) {
-    co_return co_await read_object_range(store_, std::move(name), first.position, request.bytes);
-  }
   std::vector<ports::CheckedReads::Range> ranges;
   for (const LoadPtr& load : request.loads) {
     for (const stream::BlockInfo& block : load->blocks_) {
       ranges.push_back({block.position, block.length});
     }
   }
-  co_return co_await gatherer_->get_checked(std::move(name), std::move(ranges));
+  if (gathers()) co_return co_await gatherer_->get_checked(std::move(name), std::move(ranges));
+  co_return co_await read_object_range(store_, std::move(name), request.bytes, std::move(ranges));
 }
 
 bool BlockLoader::must_confirm(core::ObjectId object, const core::Error& error) const {
@@ -236,7 +251,7 @@ void BlockLoader::deliver(const Request& request, const Content& content) {
   }
 }
 
-/// `checksums` are those that the store has computed, from the load's first block on.
+/// `checksums` are those that the read has computed, from the load's first block on.
 core::Result<void> BlockLoader::verify(const Load& load, std::string_view bytes,
                                        std::span<const std::uint32_t> checksums) const {
   for (std::size_t i = 0; i < load.blocks_.size(); ++i) {

@@ -19,6 +19,8 @@ namespace asio = ports::asio;
 // One flush is one record, which is read back whole after a crash.
 constexpr std::size_t kFlushBytes = 8u << 20;
 constexpr std::size_t kFlushEntries = 8192;
+// A larger flush is worth its request, and waits for no further appends.
+constexpr std::size_t kGatherBytes = 256u << 10;
 // Between two looks at who has waited too long.
 constexpr core::Time kShortestLook = std::chrono::milliseconds(10);
 // How soon a log that takes nothing at the moment, to save requests, is asked again.
@@ -113,7 +115,9 @@ void WalWriter::start_flushes() {
   }
   // After a failure the port takes nothing new until all that was under way has come back.
   if (!in_flight_.empty() && in_flight_.front()->is_undone) return;
-  const std::size_t most = wal_->max_in_flight();
+  const bool is_held = !pending_.empty() && waiting_bytes_ < kGatherBytes &&
+                       gather_.holds(timers_.now(), pending_.size());
+  const std::size_t most = is_held ? 0 : std::min(wal_->max_in_flight(), window_.size());
   if (most == 0 && !pending_.empty() && !std::exchange(is_asking_, true)) {
     ports::spawn(executor_, ask_again(timers_, life_));
   }
@@ -121,6 +125,7 @@ void WalWriter::start_flushes() {
     std::shared_ptr<Flush> flush = next_flush();
     flush->began = timers_.now();
     in_flight_.push_back(flush);
+    for (const auto& one : in_flight_) one->peak = std::max(one->peak, in_flight_.size());
     ports::spawn(executor_, run_flush(std::move(flush)));
   }
 }
@@ -164,7 +169,13 @@ ports::Task<void> WalWriter::run_flush(std::shared_ptr<Flush> flush) {
   std::optional<PhaseHold> writing(std::in_place, options_.phases, Phase::wal_write);
   const auto result = co_await wal_->append(std::move(built.parts));
   writing.reset();
-  if (result) flush_times_.add(timers_.now() - flush->began);
+  if (result) {
+    const core::Time latency = timers_.now() - flush->began;
+    flush_times_.add(latency);
+    window_.note(latency, flush->peak);
+    if (flush->peak == 1)
+      gather_.note(timers_.now(), latency, flush->entries.size(), pending_.size());
+  }
   finish(*flush, result, positions);
   start_flushes();
   if (is_idle()) idle_.notify_all();

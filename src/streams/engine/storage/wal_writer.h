@@ -16,6 +16,8 @@
 #include "base/ports/timers.h"
 #include "streams/engine/log/log_carrier.h"
 #include "streams/model/wal/batch.h"
+#include "streams/model/wal/flush_gather.h"
+#include "streams/model/wal/flush_window.h"
 #include "streams/ports/wal.h"
 
 namespace drivers {
@@ -108,6 +110,7 @@ class WalWriter {
     std::vector<Pending> entries;
     core::Time began{};
     core::Index carries{};   // The last command log entry in it; 0 if it has none.
+    std::size_t peak = 0;    // The most flushes that were in flight during it.
     bool is_undone = false;  // An earlier one failed and took this one with it.
   };
 
@@ -142,6 +145,8 @@ class WalWriter {
   bool is_asking_ = false;  // ask_again() is waiting.
   std::optional<core::Error> failure_;
   Histogram flush_times_;
+  stream::FlushWindow window_;
+  stream::FlushGather gather_;
   ports::Signal idle_;
   std::shared_ptr<Life> life_;
 };

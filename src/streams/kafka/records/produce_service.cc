@@ -78,6 +78,7 @@ ports::Task<Partition> ProduceService::append(ProducedBatch batch) {
   stream::AppendRequest request;
   request.name = partition.row->name;
   request.content_type = partition.row->config.content_type;
+  request.expects_readers = true;  // Consumers are rarely far behind.
   const stream::TopicRules rules = stream::rules_of(stream::settings_of(*now, batch.topic));
   const BatchRules checks{rules, stream::is_json(request.content_type), max_batch_,
                           engine_.timers().wall_now()};

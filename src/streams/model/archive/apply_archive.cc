@@ -24,9 +24,7 @@ Outcome apply_one(View& state, const cluster::RegisterNode& command) {
   return outcome;
 }
 
-Outcome apply_one(View& state, const cluster::SetFormatLevel& command) {
-  const std::uint32_t before = state.nodes.cluster.format_level;
-  const Outcome outcome = cluster::apply(state.nodes, command);
+void start_features(View& state, std::uint32_t before) {
   const auto reaches = [&](std::uint32_t level) {
     return before < level && state.nodes.cluster.format_level >= level;
   };
@@ -36,6 +34,12 @@ Outcome apply_one(View& state, const cluster::SetFormatLevel& command) {
   // Earlier releases did not record their removals.
   if (reaches(feature::kErasure.level) && state.next_stream > core::StreamId{1})
     note_removal(state);
+}
+
+Outcome apply_one(View& state, const cluster::SetFormatLevel& command) {
+  const std::uint32_t before = state.nodes.cluster.format_level;
+  const Outcome outcome = cluster::apply(state.nodes, command);
+  start_features(state, before);
   return outcome;
 }
 

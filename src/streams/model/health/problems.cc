@@ -137,7 +137,7 @@ class ProblemSearch {
                           time_span_text(seen_.now - seen_.heartbeat_at)));
   }
 
-  core::Time wal_delay() const { return std::min(kWalProblemDelay, seen_.node_timeout); }
+  core::Time wal_delay() const { return std::min(kWalProblemDelay, seen_.wal_stall_timeout); }
 
   void check_wal() {
     if (!seen_.wal_error && seen_.wal_stuck_for < wal_delay()) return;

@@ -19,6 +19,7 @@ struct NodeEvidence {
   core::WallMs wall_ms = 0;
   core::Time heartbeat_interval{};
   core::Time node_timeout{};
+  core::Time wal_stall_timeout = node_timeout;
   core::Time lease_ttl{};
   core::Time heartbeat_at{};  // When its newest heartbeat in the command log was sent.
   std::map<core::NodeId, core::Beats> missed_heartbeats{};

@@ -53,6 +53,8 @@ cmdlog::Outcome apply_one(View& state, const ForgetProducers& command);
 
 // archive/apply_archive.cc
 cmdlog::Outcome apply_one(View& state, const cluster::RegisterNode& command);
+/// Sets up the state of the features that the format level has reached since it was `before`.
+void start_features(View& state, std::uint32_t before);
 cmdlog::Outcome apply_one(View& state, const cluster::SetFormatLevel& command);
 cmdlog::Outcome apply_one(View& state, const NoteArchived& command);
 

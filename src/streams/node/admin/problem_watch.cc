@@ -60,6 +60,7 @@ stream::NodeEvidence ProblemWatch::evidence() const {
       .wall_ms = engine.timers().wall_now(),
       .heartbeat_interval = options.heartbeat_interval,
       .node_timeout = options.node_timeout,
+      .wal_stall_timeout = options.stall_timeout(),
       .lease_ttl = options.lease_ttl,
       .heartbeat_at = gauges.alive_at,
       .metadata_error = node_.proposer().append_error(),

@@ -10,6 +10,7 @@
 #include "streams/engine/log/archive_store.h"
 #include "streams/model/object/whole_object.h"
 #include "streams/model/repository/restored_view.h"
+#include "streams/model/state/apply_areas.h"
 #include "streams/model/state/check_view.h"
 #include "streams/model/state/snapshot.h"
 #include "streams/node/founding/database_recorder.h"
@@ -217,6 +218,10 @@ Task<core::Result<RestoreResult>> restore_backup(RestorePorts with, RestorableBa
                                  true};
   CO_TRY_VOID(co_await ports::claim_store(with.store, marker));
 
+  // No node could start at a lower level, so none could finalize the upgrade.
+  std::uint32_t& level = backup.view.nodes.cluster.format_level;
+  const std::uint32_t before = std::exchange(level, std::max(level, request.least_format));
+  stream::start_features(backup.view, before);
   const stream::RestoredIdentity identity{claim.cluster, request.label, request.owners,
                                           next(claim.index), with.timers.wall_now()};
   const stream::ViewPtr view =

@@ -15,7 +15,8 @@ struct RestoreRequest {
   // Drawn at random, and used unless an earlier run has chosen others.
   core::ClusterIdentity fresh_cluster{};
   core::StoreId fresh_store{};
-  std::string database{};  // The name of the command log's database, for its marker.
+  std::string database{};          // The name of the command log's database, for its marker.
+  std::uint32_t least_format = 0;  // The level that the destination's WAL store needs.
 };
 
 struct RestorePorts {

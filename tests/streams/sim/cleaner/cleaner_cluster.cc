@@ -4,6 +4,7 @@
 
 #include "streams/model/cleaner/cleaner_rules.h"
 #include "streams/model/object/index.h"
+#include "tests/streams/sim/chains.h"
 #include "tests/streams/support/keyed_batch.h"
 
 namespace sim {
@@ -38,7 +39,8 @@ CleanerCluster::CleanerCluster(std::uint64_t seed, const Configure& configure, s
   drivers::EngineOptions engine = nodes.node(0).process().options().engine;
   engine.cleaner.interval = milliseconds(300);
   engine.cleaner.memory_bytes = 1U << 20;
-  if (seed % 2 == 0) engine.erase_within = seconds(4);
+  // Like a local WAL, a segment WAL keeps its newest segment until an erasure round.
+  if (seed % 2 == 0 || has_segment_wals(seed, level)) engine.erase_within = seconds(4);
   engine.cleaner.worker = &*worker_;
   configure(world().random(), engine);
   for (std::size_t i = 0; i < nodes.size(); ++i) {

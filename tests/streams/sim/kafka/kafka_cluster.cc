@@ -32,7 +32,8 @@ StreamNodeOptions draw_options(core::Random& random) {
 
 KafkaCluster::KafkaCluster(std::uint64_t seed, bool has_disasters, std::uint32_t level)
     : world(seed),
-      cluster_({world, log_, store_, lease_, make_chains}, kNodes, draw_options(world.random())),
+      cluster_({world, log_, store_, lease_, wals_for_seed(seed, level)}, kNodes,
+               draw_options(world.random())),
       upgrade_(world, seed) {
   upgrade_.on_finalized = [this] { note("upgrade"); };
   if (has_disasters) add_disasters();

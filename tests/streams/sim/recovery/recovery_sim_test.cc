@@ -59,7 +59,7 @@ TEST(RecoverySimTest, NoAcknowledgedChangeIsLostWithTheDatabase) {  // P26, P27,
   const auto run_one = [](std::uint64_t seed, Reached& counts) {
     ClusterOptions options = ClusterOptions::draw_with_disasters(seed);
     options.prints = setting("SIM_PRINT", 0) > 0;
-    ClusterRun run(seed, options, make_chains);
+    ClusterRun run(seed, options, wals_for_seed(seed, options.node.newest_format));
     ASSERT_EQ(run.run(), "") << run.log_tail();
     for (const auto& [what, times] : run.reached()) counts[what] += times;
   };

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/adapters/clock/asio_timers.h"
-#include "streams/adapters/chain/chain_store.h"
 #include "streams/adapters/files/file_wal_store.h"
 #include "streams/cli/server/chain_place.h"
 #include "streams/cli/server/object_stores.h"
@@ -55,8 +54,7 @@ core::Result<std::unique_ptr<ports::WalStore>> open_wals(const WalUrl& url, bool
   TRY(places.chain_objects, open_objects_as_found(url.path, timers));
   adapters::ChainOptions options;
   options.is_only_looking = true;
-  return std::make_unique<adapters::ChainStore>(*places.chain_objects, timers, random,
-                                                chain_url(url.path), options);
+  return shared_wals_in(*places.chain_objects, timers, random, chain_url(url.path), options);
 }
 
 /// For people, so without credentials.

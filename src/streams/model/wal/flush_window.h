@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <vector>
+
+#include "base/core/time.h"
+
+namespace stream {
+
+/// Decides how many WAL writes may be in flight at once.
+///
+/// A cloud bucket responds as fast to several writes as to one. A small store that is busy only
+/// queues them, and is faster with fewer and larger writes. The window therefore shrinks while
+/// overlapping writes take much longer than single ones, and otherwise grows.
+class FlushWindow {
+ public:
+  static constexpr std::size_t kMaxSize = 8;
+
+  std::size_t size() const { return size_; }
+
+  /// Takes in a successful write. `peak` is the most writes that were in flight during it, with
+  /// itself.
+  void note(core::Time latency, std::size_t peak);
+
+ private:
+  void end_round();
+
+  std::size_t size_ = kMaxSize;
+  std::deque<core::Time> single_;        // The latencies of the newest writes that ran alone.
+  std::vector<core::Time> overlapping_;  // Those of the others, in this round.
+  std::size_t writes_ = 0;               // In this round.
+  std::size_t peak_ = 0;                 // In this round.
+  int rounds_without_growth_ = 0;
+};
+
+}  // namespace stream
