@@ -1,4 +1,5 @@
-# A stream cluster on the storage of `clouduler storage init`: PostgreSQL on the drive, and records in Ceph's S3 gateway.
+# A stream cluster on the storage of `clouduler storage init`: PostgreSQL on the drive, the write-ahead logs (WALs) in
+# a pool of Ceph, and the records in Ceph's S3 gateway.
 # `clouduler storage deploy-streams` copies this file to compose.yaml, and writes .env and the secret files next to it.
 # docs/how-to/streams-on-containers.md describes the variables.
 
@@ -50,6 +51,7 @@ services:
     secrets:
       - postgres-password
       - s3-secret-key
+      - ceph-config
       - admin-token
       - tls-key
       # Otherwise a copy of the directory with other file modes would restart the nodes.
@@ -70,10 +72,13 @@ services:
       CLOUDULER_TLS_KEY: /run/secrets/tls-key
       CLOUDULER_TLS_CA: /run/secrets/tls-ca
       CLOUDULER_BOOTSTRAP_TOKEN_FILE: /run/secrets/admin-token
-      # A request to the gateway costs no money, so the interval can be shorter than the default of 50 ms.
+      # For a WAL in the bucket. A request to the gateway costs no money, so this can be below the default of 50 ms.
       CLOUDULER_WAL_FLUSH_MS: ${STREAMS_WAL_FLUSH_MS:-10}
-      CLOUDULER_HEARTBEAT_INTERVAL_SEC: "2"
-      CLOUDULER_NODE_TIMEOUT_SEC: "10"
+      CLOUDULER_HEARTBEAT_INTERVAL_SEC: "1"
+      # The time in which PostgreSQL or its drive is away does not count.
+      CLOUDULER_NODE_TIMEOUT_SEC: "3"
+      # Outlasts Ceph's reaction to the loss of a disk.
+      CLOUDULER_WAL_STALL_TIMEOUT: 10s
       CLOUDULER_LEASE_TTL_SEC: "6"
     # Host mode also keeps the stream nodes on different machines.
     ports:
@@ -103,7 +108,7 @@ services:
     command: [fsck]
     # Only its owner and root can read a backup repository.
     user: "0:0"
-    secrets: [postgres-password, s3-secret-key, backup-credentials]
+    secrets: [postgres-password, s3-secret-key, ceph-config, backup-credentials]
     environment:
       <<: *stores
       # For a backup repository whose URL has profile=default.
@@ -185,6 +190,7 @@ services:
 secrets:
   postgres-password: {file: ./postgres-password}
   s3-secret-key: {file: ./s3-secret-key}
+  ceph-config: {file: ./ceph.conf}
   backup-credentials: {file: ./backup-credentials}
   admin-token: {file: ./admin.token}
   tls-cert: {file: ./cert.pem}

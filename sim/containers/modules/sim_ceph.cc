@@ -263,4 +263,8 @@ ports::Task<core::Result<container::BucketKeys>> SimCephHost::create_bucket(std:
   co_return core::fail(core::Errc::unavailable, "the S3 gateway does not respond yet");
 }
 
+ports::Task<core::Result<std::string>> SimCephHost::create_pool(std::string name) {
+  co_return "key-" + name;
+}
+
 }  // namespace sim

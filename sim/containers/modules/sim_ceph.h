@@ -93,6 +93,7 @@ class SimCephHost final : public ports::CephHost {
   ports::Task<core::Result<void>> run(container::CephStep step) override;
   ports::Task<core::Result<std::string>> admin_keyring() override;
   ports::Task<core::Result<container::BucketKeys>> create_bucket(std::string name) override;
+  ports::Task<core::Result<std::string>> create_pool(std::string name) override;
 
  private:
   ports::Timers& timers_;

@@ -43,6 +43,10 @@ class CephHost {
   /// Creates the bucket and an S3 user of the same name, unless they exist. Needs this machine's
   /// gateway.
   virtual Task<core::Result<container::BucketKeys>> create_bucket(std::string name) = 0;
+
+  /// Creates the pool and a Ceph user of the same name that can access only it, unless they exist.
+  /// Returns the user's key.
+  virtual Task<core::Result<std::string>> create_pool(std::string name) = 0;
 };
 
 }  // namespace ports

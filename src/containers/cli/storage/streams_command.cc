@@ -9,12 +9,12 @@
 #include "base/adapters/files/directory_lock.h"
 #include "base/adapters/files/file_start.h"
 #include "base/cli/client/client_flags.h"
-#include "base/cli/client/client_loop.h"
 #include "base/cli/tell.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/storage/storage_text.h"
 #include "containers/cli/storage/streams_directory.h"
 #include "containers/cli/storage/streams_image.h"
+#include "containers/cli/storage/streams_stores.h"
 #include "containers/model/api/cluster.h"
 #include "containers/model/api/network.h"
 #include "containers/model/api/stacks.h"
@@ -26,7 +26,6 @@ namespace {
 
 namespace stream_stack = container::stream_stack;
 
-constexpr std::chrono::seconds kBucketRetryDelay(2);
 constexpr std::size_t kMaxCredentialsBytes = 64U << 10;
 constexpr std::uint64_t kMaxStreamReplicas = 100;  // Far more than the machines of one cluster.
 
@@ -100,29 +99,10 @@ ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClien
   co_return cluster;
 }
 
-ports::Task<core::Result<Reply<api::StorageBucket>>> create_streams_bucket(AdminCall& call,
-                                                                           std::string name) {
-  CO_TRY(const core::Time timeout, call.flags.seconds("timeout", core::Time(1)));
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  const api::NewStorageBucket request{.name = name};
-  for (;;) {
-    auto bucket = co_await call.client.post<api::StorageBucket>("/v1/storage/buckets", request);
-    if (bucket || !may_pass(bucket.error())) co_return bucket;
-    if (std::chrono::steady_clock::now() >= deadline) {
-      co_return core::fail(bucket.error(),
-                           fmt::format("--timeout expired before bucket {} was ready: {}; check "
-                                       "`clouduler storage status`, and repeat the command",
-                                       name, bucket.error().context));
-    }
-    call.progress(fmt::format("waiting for bucket {}: {}", name, bucket.error().context));
-    co_await pause_for(kBucketRetryDelay);
-  }
-}
-
 /// Plans again under the lock, because the directory may have changed during the wait.
-core::Result<stream_stack::Plan> update_streams_project(const stream_stack::Options& options,
-                                                        const stream_stack::Cluster& cluster,
-                                                        const api::StorageBucket& response) {
+core::Result<stream_stack::Plan> update_streams_project(
+    const stream_stack::Options& options, const stream_stack::Cluster& cluster,
+    const api::StorageBucket& response, const std::optional<api::StoragePool>& pool) {
   TRY(const adapters::DirectoryLock lock, adapters::DirectoryLock::take(options.directory));
   TRY(const auto project, read_streams_directory(options.directory));
   TRY(stream_stack::Plan plan, plan_project(options, cluster, project));
@@ -132,6 +112,10 @@ core::Result<stream_stack::Plan> update_streams_project(const stream_stack::Opti
                                     .access_key = response.access_key};
   TRY(auto variables, plan_bucket(options, cluster, project, bucket));
   plan.variables.merge(variables);
+  if (pool) {
+    plan.variables.merge(stream_stack::pool_variables(pool->name));
+    plan.ceph_config = pool->config;
+  }
   if (plan.builds_image) {
     TRY(plan.variables["STREAMS_IMAGE"], build_stream_image());
   }
@@ -142,13 +126,39 @@ core::Result<stream_stack::Plan> update_streams_project(const stream_stack::Opti
   return plan;
 }
 
-AdminTask prepare_streams(AdminCall& call, const stream_stack::Options& options,
+/// Sets `options.wal` if a default applies. No pool: the WAL is elsewhere, or cannot move yet.
+ports::Task<core::Result<std::optional<api::StoragePool>>> prepare_pool(
+    AdminCall& call, stream_stack::Options& options, const stream_stack::Cluster& cluster) {
+  CO_TRY(const auto project, read_streams_directory(options.directory));
+  const bool is_default = defaults_to_rados(options, cluster, project);
+  if (is_default) options.wal = "rados";
+  CO_TRY(stream_stack::Plan plan, plan_project(options, cluster, project));
+  if (!plan.needs_pool || plan.lacks_ceph) co_return std::optional<api::StoragePool>();
+  plan.moves_to_pool = plan.moves_to_pool && cluster.compose;
+  const auto pool = co_await create_streams_pool(call, options, std::move(plan));
+  if (pool) co_return std::optional(*pool);
+  if (!is_default || pool.error().code != core::Errc::conflict)
+    co_return tl::unexpected(pool.error());
+  tell("note: the WAL stays in the bucket, which is slower than --wal rados: {}\n",
+       pool.error().problem());
+  options.wal.clear();
+  co_return std::optional<api::StoragePool>();
+}
+
+AdminTask prepare_streams(AdminCall& call, stream_stack::Options options,
                           stream_stack::Plan& plan) {
   CO_TRY(const auto cluster, co_await read_streams_cluster(call.client, options.name));
-  CO_TRY(const auto project, read_streams_directory(options.directory));
-  CO_TRY_VOID(plan_project(options, cluster, project));
+  CO_TRY(const auto pool, co_await prepare_pool(call, options, cluster));
   CO_TRY(const auto bucket, co_await create_streams_bucket(call, options.name));
-  CO_TRY(plan, update_streams_project(options, cluster, bucket));
+  CO_TRY(plan, update_streams_project(options, cluster, bucket, pool));
+  if (plan.lacks_ceph) {
+    co_return core::fail(
+        core::Errc::conflict,
+        fmt::format("{0}/compose.yaml lacks the secret ceph-config, which --wal rados needs. Copy "
+                    "your edits to {0}/compose.yaml.new, rename that file to compose.yaml, and "
+                    "repeat this command",
+                    options.directory));
+  }
   if (!plan.is_compose_old) co_return kDone;
   const std::string remedy = fmt::format(
       "{0}/compose.yaml lacks the services monitor and backup, which report the problems of the "
@@ -222,7 +232,9 @@ CommandSpec deploy_streams_command() {
            without_variable({"replicas", "N", "",
                              "Number of stream nodes; use 0 before a restore (default: 3)"}),
            without_variable(
-               {"wal", "STORE", "", "Store of the write-ahead logs: s3 or postgres (default: s3)"}),
+               {"wal", "STORE", "",
+                "Store of the write-ahead logs: rados, s3 or postgres (default for a new stack: "
+                "rados, or s3 with --image)"}),
            without_variable(repeatable(
                {"advertise", "NODE=HOST", "",
                 "Host name or IPv4 address at which clients and other stream nodes reach a node "
@@ -236,13 +248,15 @@ CommandSpec deploy_streams_command() {
            {"backup-credentials", "FILE", "",
             "AWS credentials file whose default profile can write to the backup's bucket"},
            {"timeout", "DURATION", "10m",
-            "Maximum time to wait for the bucket, and then until all instances are up"}}),
+            "Maximum time to wait for the pool, for the bucket, and then until all instances are "
+            "up"}}),
       .examples =
           "  # Deploy the stack named streams, with its files in ./streams\n"
           "  clouduler storage deploy-streams\n",
       .run = deploy_streams,
       .details =
-          "The command creates a bucket, secrets, a certificate and an image, and deploys the "
+          "The command creates a bucket, a pool, secrets, a certificate and an image, and deploys "
+          "the "
           "stack "
           "NAME, which defaults to streams. It needs the admin role and Docker. Run it again after "
           "an interruption, an upgrade or a change of nodes: it keeps the secrets and the values "

@@ -135,6 +135,10 @@ core::Result<void> write_streams_directory(const std::string& directory,
     TRY_VOID(adapters::replace_file(directory, "backup-credentials", plan.backup_credentials,
                                     kSecretFileMode));
   }
+  if (!plan.ceph_config.empty()) {
+    TRY_VOID(adapters::replace_file(directory, "ceph.conf", plan.ceph_config, kSecretFileMode));
+  }
+  TRY_VOID(keep_or_create(directory, "ceph.conf", "# See --wal.\n", kSecretFileMode));
   TRY(const std::string variables, read_project_file(directory, ".env"));
   TRY_VOID(adapters::replace_file(
       directory, ".env", stack::with_variables(variables, plan.variables), kSecretFileMode));
@@ -142,8 +146,9 @@ core::Result<void> write_streams_directory(const std::string& directory,
       "{}\n# Keep this line: it stops `storage deploy-streams` in another directory from replacing "
       "the secrets.\n{}",
       streams_stack_file(), stack::project_marker(password_fingerprint(password)));
-  TRY_VOID(keep_or_create(directory, plan.is_compose_old ? "compose.yaml.new" : "compose.yaml",
-                          compose, 0644));
+  TRY_VOID(keep_or_create(
+      directory, plan.is_compose_old || plan.lacks_ceph ? "compose.yaml.new" : "compose.yaml",
+      compose, 0644));
   return write_client_file(directory, plan);
 }
 

@@ -12,6 +12,7 @@
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/adapters/process/process.h"
+#include "base/adapters/process/shared_library.h"
 #include "base/adapters/tls/keys.h"
 #include "base/cli/flags.h"
 #include "base/cli/tell.h"
@@ -100,6 +101,10 @@ core::Result<std::string> build_stream_image() {
   ImageFiles files;
   TRY_VOID(add_program(program, "/usr/bin/clouduler", files));
   TRY_VOID(add_program("/bin/sh", "/bin/sh", files));
+  if (const auto rados = adapters::SharedLibrary::load(adapters::kLibrados)) {
+    TRY_VOID(add_program(rados->path(), std::string("/usr/lib/clouduler/") + adapters::kLibrados,
+                         files));
+  }
   if (::access(kCaBundle, R_OK) == 0) files[kCaBundle] = kCaBundle;
   TRY(std::string name, stream_image_name(files));
   TRY(const auto present, find_local_image(name));

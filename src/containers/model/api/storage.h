@@ -119,4 +119,13 @@ struct StorageBucket {
   std::string secret_key;
 };
 
+struct NewStoragePool {
+  std::string name;
+};
+
+struct StoragePool {
+  std::string name;    // Of the pool, and of the Ceph user that can access only it.
+  std::string config;  // A ceph.conf for librados, with the monitors and the user's key.
+};
+
 }  // namespace api

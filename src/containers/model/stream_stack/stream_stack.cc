@@ -24,6 +24,8 @@ constexpr std::uint64_t kMaxBackupPeriodMs = kMinBackupPeriodMs * 60 * 24 * 365;
 constexpr std::size_t kMarkerDigits = 16;
 constexpr std::string_view kMarkerKey = "x-streams-project: ";
 constexpr const char* kPostgresWal = "postgres://postgres@postgres/wal?sslmode=disable";
+constexpr std::string_view kCephSecret = "ceph-config";
+constexpr std::uint64_t kRadosFormatLevel = 12;  // stream::feature::kSegmentWal.
 constexpr const char* kGuide = "docs/how-to/streams-on-containers.md";
 
 bool is_lower_alnum(char c) {
@@ -211,6 +213,18 @@ core::Result<void> plan_clients(const Options& options, const Project& project, 
   return {};
 }
 
+void plan_wal(const Options& options, const Project& project, Plan& plan) {
+  const bool was_in_pool = stored(project, "STREAMS_WAL").starts_with("rados://");
+  plan.needs_pool = options.wal.empty() ? was_in_pool : options.wal == "rados";
+  plan.moves_to_pool = plan.needs_pool && !was_in_pool;
+  plan.lacks_ceph = plan.moves_to_pool && project.compose &&
+                    project.compose->find(kCephSecret) == std::string::npos;
+  if (!options.wal.empty() && !plan.needs_pool) {
+    plan.variables["STREAMS_WAL"] = options.wal == "s3" ? "" : kPostgresWal;
+    plan.variables["STREAMS_WAL_FLUSH_MS"] = options.wal == "s3" ? "" : "0";
+  }
+}
+
 }  // namespace
 
 bool is_bucket_name(std::string_view name) {
@@ -234,8 +248,10 @@ core::Result<void> check_options(const Options& options) {
                                                  "most {} characters",
                                                  flag, image, kMaxImageName));
   }
-  if (!options.wal.empty() && options.wal != "s3" && options.wal != "postgres") {
-    return core::fail(Errc::invalid, fmt::format("--wal {}: must be s3 or postgres", options.wal));
+  if (!options.wal.empty() && options.wal != "rados" && options.wal != "s3" &&
+      options.wal != "postgres") {
+    return core::fail(Errc::invalid,
+                      fmt::format("--wal {}: must be rados, s3 or postgres", options.wal));
   }
   for (const std::string& entry : options.advertise) {
     std::string_view host = entry;
@@ -245,6 +261,34 @@ core::Result<void> check_options(const Options& options) {
                                                  entry));
   }
   return check_backup_options(options);
+}
+
+bool defaults_to_rados(const Options& options, const Cluster& cluster, const Project& project) {
+  if (!options.wal.empty() || !options.image.empty() || project.compose) return false;
+  if (!stored(project, "STREAMS_IMAGE").empty()) return false;
+  // A stack whose directory was lost gets the default of the release that created it.
+  if (cluster.compose) return cluster.compose->find(kCephSecret) != std::string::npos;
+  return cluster.database == Database::none;
+}
+
+std::string pool_request(const std::string& name) {
+  return name + "-wal";
+}
+
+Variables pool_variables(const std::string& pool) {
+  return {{"STREAMS_WAL", fmt::format("rados://{0}@{0}?conf=/run/secrets/{1}", pool, kCephSecret)}};
+}
+
+core::Result<void> check_stream_format(const Options& options, std::uint64_t level) {
+  if (level >= kRadosFormatLevel) return {};
+  return core::fail(
+      Errc::conflict,
+      fmt::format("--wal rados needs stream format level {}, but stack {} is at level {}",
+                  kRadosFormatLevel, options.name, level),
+      fmt::format("run this command without --wal to upgrade the stream nodes, then `. "
+                  "{0}/client.env; clouduler admin finalize-upgrade --token-file {0}/admin.token`, "
+                  "and then repeat it",
+                  options.directory));
 }
 
 std::string database_path(const std::string& name) {
@@ -266,10 +310,7 @@ core::Result<Plan> plan_project(const Options& options, const Cluster& cluster,
   plan.variables["STREAMS_REPLICAS"] = replicas;
   TRY_VOID(plan_clients(options, project, plan));
   plan.variables["STREAMS_DRIVE"] = cluster.drive;
-  if (!options.wal.empty()) {
-    plan.variables["STREAMS_WAL"] = options.wal == "s3" ? "" : kPostgresWal;
-    plan.variables["STREAMS_WAL_FLUSH_MS"] = options.wal == "s3" ? "" : "0";
-  }
+  plan_wal(options, project, plan);
   plan.variables["STREAMS_POSTGRES_IMAGE"] =
       options.postgres_image.empty() ? stored(project, "STREAMS_POSTGRES_IMAGE", "postgres:17")
                                      : options.postgres_image;

@@ -25,7 +25,7 @@ struct Options {
   std::string directory;
   std::string image = {};
   std::string postgres_image = {};
-  std::string wal = {};  // `s3` or `postgres`.
+  std::string wal = {};  // `rados`, `s3` or `postgres`.
   std::optional<std::uint64_t> replicas = {};
   std::vector<std::string> advertise = {};  // NODE=HOST.
   std::string backup_to = {};               // An absolute path, an s3:// URL or `none`.
@@ -79,7 +79,11 @@ struct Plan {
   std::vector<std::string> hosts;       // At which clients reach the nodes.
   bool builds_image = false;            // `variables` then lacks STREAMS_IMAGE.
   bool is_compose_old = false;          // compose.yaml lacks the services `monitor` and `backup`.
+  bool lacks_ceph = false;              // compose.yaml lacks the secret for a WAL in RADOS.
+  bool needs_pool = false;              // The WAL is in RADOS.
+  bool moves_to_pool = false;           // It was not there before.
   std::string backup_credentials = {};  // Empty: the file stays.
+  std::string ceph_config = {};         // Empty: the file stays.
 };
 
 /// Whether the cluster's storage accepts this name for a bucket.
@@ -87,6 +91,19 @@ bool is_bucket_name(std::string_view name);
 
 /// Checks what can be checked without a cluster. Fails with `invalid`.
 core::Result<void> check_options(const Options& options);
+
+/// Whether the WAL goes to RADOS although no flag says so. That is the default of a new stack with
+/// a built image.
+bool defaults_to_rados(const Options& options, const Cluster& cluster, const Project& project);
+
+/// The name for `POST /v1/storage/pools`.
+std::string pool_request(const std::string& name);
+
+/// The variables that locate the WAL in `pool`.
+Variables pool_variables(const std::string& pool);
+
+/// Fails with `conflict` unless stream nodes at that format level can keep their WAL in RADOS.
+core::Result<void> check_stream_format(const Options& options, std::uint64_t level);
 
 /// The path of PostgreSQL's data on the drive.
 std::string database_path(const std::string& name);

@@ -349,6 +349,9 @@ Section own_storage_section() {
     {kPost, "/v1/storage/buckets", kAdmin, kListenerLimit, with<create_storage_bucket>(),
      "Starts an S3 gateway on every node, and returns the keys of a bucket, which it creates if "
      "necessary. Repeat the request after a 503."},
+    {kPost, "/v1/storage/pools", kAdmin, kListenerLimit, with<create_storage_pool>(),
+     "Returns the key of a Ceph user that can access only the pool `clouduler-NAME`, and creates "
+     "both if necessary. Repeat the request after a 503."},
   }};
 }
 

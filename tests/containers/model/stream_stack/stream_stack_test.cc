@@ -73,6 +73,36 @@ TEST_F(StreamStackTest, ALaterRunRebuildsTheImageThatTheCommandBuilt) {
   EXPECT_TRUE(plan().builds_image);
 }
 
+TEST_F(StreamStackTest, OnlyANewStackWithABuiltImageDefaultsToRados) {
+  const auto is_default = [this] { return defaults_to_rados(options(), cluster(), project()); };
+  EXPECT_TRUE(is_default());
+  options().image = "registry.example/node:1";
+  EXPECT_FALSE(is_default());
+  options().image.clear();
+  deploy();
+  EXPECT_FALSE(is_default());
+  project() = {};
+  EXPECT_FALSE(is_default());
+  *cluster().compose += "secrets: [ceph-config]\n";
+  EXPECT_TRUE(is_default());
+  cluster().compose.reset();
+  EXPECT_FALSE(is_default());
+}
+
+TEST_F(StreamStackTest, AnEarlierStackNeedsTheSecretAndTheFormatLevelForRados) {
+  deploy();
+  EXPECT_FALSE(plan().needs_pool || plan().lacks_ceph);
+  options().wal = "rados";
+  EXPECT_TRUE(plan().moves_to_pool && plan().lacks_ceph);
+  *project().compose += "secrets: [ceph-config]\n";
+  EXPECT_FALSE(plan().lacks_ceph);
+  EXPECT_FALSE(check_stream_format(options(), 11));
+  EXPECT_TRUE(check_stream_format(options(), 12));
+  options().wal.clear();
+  project().variables.merge(pool_variables("pool"));
+  EXPECT_TRUE(plan().needs_pool && !plan().moves_to_pool);
+}
+
 TEST_F(StreamStackTest, TheWalAndItsIntervalChangeOnlyWithTheFlag) {
   EXPECT_FALSE(plan().variables.contains("STREAMS_WAL"));
   options().wal = "postgres";

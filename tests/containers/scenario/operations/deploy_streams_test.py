@@ -14,7 +14,7 @@ from docker_host import docker_network  # noqa: F401
 
 from conftest import BINARY, ROOT
 
-SECRETS = ("postgres-password", "admin.token", "s3-secret-key", "key.pem", "ca-key.pem", ".env", "backup-credentials")
+SECRETS = ("postgres-password", "admin.token", "s3-secret-key", "key.pem", "ca-key.pem", ".env", "backup-credentials", "ceph.conf")
 DATABASE = {"name": "streams_database", "node": "", "stack": "streams", "kind": "named", "in_use": True, "used_by": [],
             "type": "named", "phase": "present", "writers": [], "location": "drive:ceph/streams/database", "drive": "ceph",
             "path": "streams/database", "target": None, "source": None, "job": None}
@@ -24,6 +24,7 @@ STORAGE = {"configured": True, "drive": "ceph", "fsid": "", "state": "healthy", 
 NETWORK = {"enabled": True, "mtu": 1420, "floating_ip": None, "nodes": [], "warnings": []}
 NODE = {"role": "voter", "reachable": True, "availability": "active", "fenced": False, "leader": False, "last_probe": None,
         "problem": None, "labels": {}, "drives": {}, "instance_count": 0}
+POOL = {"name": "clouduler-streams-wal", "config": "[global]\nkey = private\n"}
 STACK = {"name": "streams", "version": 1, "deployed_at": None, "service_count": 0, "instance_count": 0, "up": 0, "services": [],
          "instances": [], "leaving": [], "variables": []}
 
@@ -116,12 +117,18 @@ def test_the_command_leaves_a_project_that_a_plain_deploy_repeats(cluster):
 def test_the_built_image_runs_the_program_as_another_user_without_a_registry(cluster, docker_network):
     host = docker_network.host("a")
     cluster.env |= {"PATH": os.environ["PATH"], "DOCKER_HOST": f"unix://{host.socket}"}
+    assert "the WAL stays in the bucket" in cluster.run("storage", "deploy-streams", "--directory=earlier-node", status=1, umask=0o077)
+    host.docker("rmi", *host.docker("images", "--quiet", "clouduler.invalid/stream-node").split())
+    cluster.responses["/v1/storage/pools"] = POOL
     for is_first in (True, False):  # The mock then refuses to receive the image.
         printed = cluster.run("storage", "deploy-streams", status=1, umask=0o077)
         assert "cannot receive images" in printed and ("building image" in printed) == is_first
+    assert variables(cluster)["STREAMS_WAL"].startswith("rados://clouduler-streams-wal@")
     image = re.search("^STREAMS_IMAGE=(.*)", cluster.files()[".env"], re.M)[1]
     version = host.docker("run", "--user=65534", "--network=none", "--entrypoint=/bin/sh", image, "-c", "clouduler --version")
     assert version == cluster.run("--version").strip()
+    doctor = "clouduler doctor streams --wal 'rados://a@b?conf=/none'; true"
+    assert "cannot read Ceph's configuration" in host.docker("run", "--network=none", "--entrypoint=/bin/sh", image, "-c", doctor)
 
 
 def test_a_later_run_keeps_secrets_and_edits_and_certifies_a_new_node(cluster):
@@ -181,7 +188,7 @@ def test_a_certificate_without_its_ca_key_is_kept_while_it_names_all_nodes(clust
 
 
 @pytest.mark.parametrize(("word", "text"), [
-    ("My_Streams", "it also names the bucket"), ("--wal=disk", "must be s3 or postgres"), ("--replicas=4", "the cluster has 3"),
+    ("My_Streams", "it also names the bucket"), ("--wal=disk", "must be rados, s3 or postgres"), ("--replicas=4", "the cluster has 3"),
     ("--advertise=a=a.example:9092", "without a port"), ("--advertise=x=x.example", "has no node x"),
     ("--postgres-image=a\nB=c", "must be the name of an image"), ("--timeout=soon", "must be a duration"),
     ("--backup-to=backups", "absolute path"), ("--backup-to=s3://key:secret@backups", "without credentials"),
@@ -266,3 +273,22 @@ def test_an_earlier_directory_deploys_unchanged_and_is_offered_the_new_services(
     (cluster.directory / "compose.yaml.new").rename(compose)
     assert "compose.yaml.new" not in cluster.deploy("--backup-to=/mnt/backups")
     assert compose.read_text() == current
+
+
+def test_an_existing_stack_moves_its_wal_to_a_pool_only_on_request_and_with_the_secret(cluster):
+    # The command asks the stream nodes for their format level, and nothing listens at these addresses.
+    cluster.deploy(*(f"--advertise={name}=127.0.78.{number}" for number, name in enumerate("abc", 1)))
+    compose = cluster.directory / "compose.yaml"
+    compose.write_text(re.sub(r"(?m)^ +(- )?ceph-config.*\n| ceph-config,", "", compose.read_text()))
+    assert "compose.yaml.new" not in cluster.deploy() and "STREAMS_WAL" not in variables(cluster)
+    assert "lacks the secret ceph-config" in cluster.deploy("--wal=rados", status=1)
+    (cluster.directory / "compose.yaml.new").rename(compose)
+    assert "runs an earlier release" in cluster.deploy("--wal=rados", status=1)
+    assert "STREAMS_WAL" not in variables(cluster) and len(cluster.deploys) == 2
+    cluster.responses["/v1/storage/pools"] = POOL
+    assert "private" not in cluster.deploy("--wal=rados")
+    cluster.responses["/v1/storage/pools"] = POOL | {"config": "other monitors\n"}
+    cluster.deploy()
+    assert variables(cluster)["STREAMS_WAL"].startswith("rados://") and cluster.files()["ceph.conf"] == "other monitors\n"
+    cluster.deploy("--wal=s3")
+    assert variables(cluster)["STREAMS_WAL"] == "" and cluster.files()["ceph.conf"] == "other monitors\n"

@@ -37,6 +37,7 @@ def lose_the_directory(stack):
 
 
 def stop_one_gateway(stack):
+    """With the WAL in the bucket."""
     def fenced():
         return [node["address"] for node in lab.wait("the admin API", stack.nodes) if node["fenced"]]
     lab, host = stack.lab, stack.lab.hosts["c"]
@@ -46,6 +47,21 @@ def stop_one_gateway(stack):
         verification.wait_for_writes()
         host.sh("systemctl start ceph-radosgw@rgw.c")
         lab.wait("the stream node to rejoin", lambda: not fenced())
+
+
+def check_the_pool(stack):
+    """Its key reaches no other pool, its copies count, and a full pool refuses appends until it has room."""
+    host, pool = stack.lab.first, "clouduler-streams-wal"
+    rados = f"rados --conf streams/ceph.conf --id {pool}"
+    assert "/origin" in stack.shell(f"{rados} --pool {pool} ls")
+    assert "not permitted" in stack.shell(f"! {rados} --pool cephfs_data put name /etc/hostname 2>&1")
+    host.sh(f"ceph osd pool set {pool} min_size 1")
+    assert pool in str(stack.lab.wait_storage("degraded"))
+    host.sh(f"ceph osd pool set {pool} min_size 2; ceph osd pool set-quota {pool} max_bytes 1")
+    append = "echo more | (. streams/client.env; timeout 20 clouduler stream append orders --token-file app.token) 2>&1"
+    stack.lab.wait("a refused append", lambda: "quota" in stack.shell(f"{append} || true"))
+    host.sh(f"ceph osd pool set-quota {pool} max_bytes 0")
+    stack.lab.wait("an append", lambda: stack.shell(f"{append}; echo done"))
 
 
 def lose_the_database(stack):
@@ -62,7 +78,23 @@ def test_the_stack_survives_the_loss_of_its_directory_and_of_a_gateway(system, t
         stack = StreamStack(lab)
         assert "hello" in run_in_one_shell(container_steps(GUIDE), stack.shell).splitlines()
         lose_the_directory(stack)
-        stop_one_gateway(stack)
+        check_the_pool(stack)
+        stop_one_gateway(stack.deploy("--wal s3"))
+
+
+@pytest.mark.parametrize("system", ["debian-12"])
+def test_the_stack_of_an_earlier_release_moves_its_wal_to_rados_under_load(system, tmp_path):
+    with storage_lab(system, tmp_path) as lab:
+        lab.follow(INIT_STORAGE)
+        stack = StreamStack(lab)
+        stack.deploy_with_release("0.4.0")
+        with stack.verified() as verification:
+            assert "lacks the secret ceph-config" in stack.shell("! clouduler storage deploy-streams --wal rados 2>&1")
+            stack.shell("mv streams/compose.yaml.new streams/compose.yaml")
+            assert "is at level 11" in stack.shell("! clouduler storage deploy-streams --wal rados 2>&1")
+            stack.shell(guide_block("finalize-upgrade"))
+            verification.wait_for_writes()
+            assert lab.first.sh("rados --pool clouduler-streams-wal ls").count("/origin") == 3
 
 
 @pytest.mark.parametrize("system", ["debian-12"])

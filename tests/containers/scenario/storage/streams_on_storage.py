@@ -6,6 +6,7 @@ import json
 import shutil
 
 from program_images import POSTGRES_IMAGE
+from released_binaries import releases
 from storage_lab import TIMEOUT_SEC
 from stream_verifier import Verifier
 
@@ -31,6 +32,16 @@ class StreamStack:
     def deploy(self, flags=""):
         self.shell(f"clouduler storage deploy-streams {flags}")
         return self
+
+    def deploy_with_release(self, version):
+        """Deploys the stack and the stream nodes of an earlier release."""
+        shutil.copy(releases.binary_of(releases.find_release(version)), self.folder / "earlier-release")
+        self.shell("install earlier-release /usr/bin/; earlier-release storage deploy-streams")
+
+    def upgrade(self):
+        """Upgrades the stream nodes, finalizes the upgrade, and accepts the new compose.yaml."""
+        self.deploy().client("admin finalize-upgrade")
+        self.shell("mv streams/compose.yaml.new streams/compose.yaml")
 
     def nodes(self):
         """The rows of `admin nodes`."""

@@ -159,10 +159,21 @@ class DockerHost:
     def power_off(self):
         """All that runs on it ends at once, and nobody hears of it: the network goes first."""
         self.network.ip("link", "delete", self.device)
-        group = (GROUPS / "unified" if (GROUPS / "unified").exists() else GROUPS) / "clouduler-test" / self.id
         for file in ("cgroup.freeze", "cgroup.kill"):
-            (group / file).write_text("1")
+            self._write_cgroup(file, "1")
         self._end()
+
+    def pause(self):
+        """Suspends all of its processes and its network, like a paused virtual machine, until resume()."""
+        self.cut()
+        self._write_cgroup("cgroup.freeze", "1")
+
+    def resume(self):
+        self.network.ip("link", "set", self.device, "up")
+        self._write_cgroup("cgroup.freeze", "0")
+
+    def _write_cgroup(self, file, value):
+        ((GROUPS / "unified" if (GROUPS / "unified").exists() else GROUPS) / "clouduler-test" / self.id / file).write_text(value)
 
     def _end(self):
         if self.boot is not None:

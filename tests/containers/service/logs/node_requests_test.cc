@@ -175,6 +175,7 @@ TEST_F(NodeRequestsTest, StorageRequestsKeepTheirBytes) {
                container::HostInventory{.kernel_major = 6});
   expect_bytes("storage_wipe", DiskWipeRequest{{"/dev/a", "fsid"}, {"step"}},
                container::CephChange{{}, {"step"}});
+  expect_bytes("storage_pool", PoolRequest{"p"}, std::string("key"));
   expect_bytes("storage_protect", ProtectDriveRequest(), true);
 }
 

@@ -4,6 +4,7 @@
 #include <spdlog/spdlog.h>
 
 #include "base/adapters/process/process.h"
+#include "base/core/encoding/ascii.h"
 #include "base/core/encoding/number.h"
 #include "base/core/json/json_reader.h"
 #include "containers/adapters/ceph/setup/ceph_files.h"
@@ -116,6 +117,15 @@ core::Result<void> create_gateway_pools() {
   // The first command creates the zone, for which gateways that start together would race.
   TRY_VOID(run_ceph_tool({"radosgw-admin", "user", "list"}));
   return {};
+}
+
+core::Result<std::string> create_client_pool(const std::string& name) {
+  TRY_VOID(ceph_admin_each({{"osd", "pool", "create", name},
+                            {"osd", "pool", "application", "enable", name, "clouduler"}}));
+  TRY(const std::string key,
+      ceph_admin({"auth", "get-or-create-key", "client." + name, "mon",
+                  "profile simple-rados-client", "osd", "allow rw pool=" + name}));
+  return std::string(core::trimmed(key, " \n"));
 }
 
 core::Result<void> drain_ceph_disk(const std::string& uuid) {

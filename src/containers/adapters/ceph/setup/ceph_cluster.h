@@ -16,6 +16,8 @@ core::Result<void> create_ceph_file_system();
 /// Returns the keyring of the drive's user.
 core::Result<std::string> create_drive_user();
 core::Result<void> create_gateway_pools();
+/// Implements CephHost::create_pool().
+core::Result<std::string> create_client_pool(const std::string& name);
 
 core::Result<void> drain_ceph_disk(const std::string& uuid);
 core::Result<void> purge_ceph_disk(const std::string& uuid);

@@ -10,6 +10,7 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/core/encoding/uuid.h"
 #include "containers/adapters/ceph/ceph_client.h"
+#include "containers/model/storage/client_config.h"
 
 namespace adapters {
 namespace {
@@ -34,14 +35,6 @@ std::string other_ceph(const std::string& evidence) {
   return fmt::format(
       "the machine has another Ceph ({}); use that as a drive with `type: cephfs`, or remove it",
       evidence);
-}
-
-std::string monitors_line(const container::Words& monitors) {
-  std::string line = "mon_host =";
-  for (const std::string& address : monitors) {
-    line += fmt::format(" [v2:{}:{}]", address, container::kCephMonitorPort);
-  }
-  return line;
 }
 
 /// The first path that shows a Ceph without our ceph.conf, or nothing.
@@ -118,8 +111,8 @@ public_addr = {3}
 cluster_addr = {3}
 crush_location = root=default host={4}
 )",
-                     kConfigHeading, step.fsid, monitors_line(step.monitors), address, step.name,
-                     container::kCephMonitorPort);
+                     kConfigHeading, step.fsid, container::monitors_line(step.monitors), address,
+                     step.name, container::kCephMonitorPort);
 }
 
 std::string with_monitors(const std::string& config, const container::Words& monitors) {
@@ -128,7 +121,7 @@ std::string with_monitors(const std::string& config, const container::Words& mon
   for (std::string line; std::getline(lines, line);) {
     if (line.starts_with("mon_host")) continue;
     text += line + "\n";
-    if (line.starts_with("fsid")) text += monitors_line(monitors) + "\n";
+    if (line.starts_with("fsid")) text += container::monitors_line(monitors) + "\n";
   }
   return text;
 }

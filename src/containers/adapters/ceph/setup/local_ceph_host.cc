@@ -138,4 +138,8 @@ ports::Task<core::Result<container::BucketKeys>> LocalCephHost::create_bucket(st
   return buckets_.run([name = std::move(name)] { return create_ceph_bucket(name); });
 }
 
+ports::Task<core::Result<std::string>> LocalCephHost::create_pool(std::string name) {
+  return buckets_.run([name = std::move(name)] { return create_client_pool(name); });
+}
+
 }  // namespace adapters

@@ -50,6 +50,12 @@ struct BucketRequest {
   static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, 5};
 };
 
+struct PoolRequest {
+  std::string name = {};      // Of the pool to create.
+  using Reply = std::string;  // The key of its user.
+  static constexpr NodeCall<StorageCallLayout> kCall{NodeRequest::storage, 10};
+};
+
 struct HostInventoryRequest {
   container::InventoryRequest inventory = {};
   using Reply = container::HostInventory;

@@ -35,6 +35,7 @@ StorageModule::StorageModule(ModuleContext context, std::unique_ptr<ports::CephH
   requests.handle(this, &StorageModule::on_progress);
   requests.handle(this, &StorageModule::on_keyring);
   requests.handle(this, &StorageModule::on_bucket);
+  requests.handle(this, &StorageModule::on_pool);
   requests.handle(this, &StorageModule::on_protect);
   requests.handle(this, &StorageModule::wipe);
   requests.handle<CephReportRequest>([this](auto, auto) { return local_report(false); });
@@ -109,6 +110,11 @@ ports::Task<core::Result<std::string>> StorageModule::on_keyring(KeyringRequest 
 ports::Task<core::Result<container::BucketKeys>> StorageModule::on_bucket(BucketRequest request) {
   CO_TRY_VOID(co_await check_keys());
   co_return co_await host_->create_bucket(request.name);
+}
+
+ports::Task<core::Result<std::string>> StorageModule::on_pool(PoolRequest request) {
+  CO_TRY_VOID(co_await check_keys());
+  co_return co_await host_->create_pool(request.name);
 }
 
 ports::Task<core::Result<container::CephReport>> StorageModule::ask_ceph() {

@@ -49,6 +49,7 @@ class StorageModule final : public Module {
   ports::Task<core::Result<container::CephReport>> local_report(bool is_short);
   ports::Task<core::Result<std::string>> on_keyring(KeyringRequest request);
   ports::Task<core::Result<container::BucketKeys>> on_bucket(BucketRequest request);
+  ports::Task<core::Result<std::string>> on_pool(PoolRequest request);
   ports::Task<core::Result<bool>> on_protect(ProtectDriveRequest request);
   ports::Task<core::Result<container::CephReport>> ask_ceph();
   ports::Task<core::Result<container::CephChange>> wipe(DiskWipeRequest call);

@@ -8,7 +8,6 @@
 #include "base/ports/concurrency.h"
 #include "containers/model/placement/drives.h"
 #include "containers/model/storage/ceph_health.h"
-#include "containers/model/stream_stack/stream_stack.h"
 #include "containers/service/api/names.h"
 #include "containers/service/modules/storage/storage_module.h"
 
@@ -24,11 +23,6 @@ constexpr std::size_t kMaxDevicePathBytes = 512;
 /// After a disk or a host has come or gone, placement groups are inactive for a few seconds, and
 /// another manager may have to take over.
 constexpr core::Time kPeeringTime = std::chrono::seconds(15);
-
-tl::unexpected<core::Error> no_storage() {
-  return core::fail(Errc::conflict, "the cluster has no storage of its own",
-                    "set it up with `clouduler storage init`");
-}
 
 core::Result<NewDisk> device_of_node(std::string node, std::string device) {
   const auto is_control = [](unsigned char c) { return c < ' '; };
@@ -196,22 +190,12 @@ StoragePlanTask record_change(ApiCall& call, api::StorageConsent consent, Change
   co_return storage_plan_of(change);
 }
 
-/// Fails unless every reachable node that uses the storage has a gateway.
-core::Result<void> check_gateways(const StorageModule::Progress& nodes) {
-  for (const auto& [name, node] : nodes) {
-    if (!node || !node->setup.has_drive || node->setup.has_gateway) continue;
-    if (std::ranges::count(node->setup.missing, "radosgw") != 0) {
-      return core::fail(Errc::conflict, fmt::format("node {} lacks the S3 gateway", name),
-                        "run `apt-get install --no-install-recommends radosgw` there");
-    }
-    return core::fail(Errc::unavailable,
-                      fmt::format("the S3 gateway of node {} is starting{}{}", name,
-                                  node->problem.empty() ? "" : ": ", node->problem));
-  }
-  return {};
-}
-
 }  // namespace
+
+tl::unexpected<core::Error> no_storage() {
+  return core::fail(Errc::conflict, "the cluster has no storage of its own",
+                    "set it up with `clouduler storage init`");
+}
 
 StoragePlanTask add_storage_disks(ApiCall& call, bool is_init, api::NewStorageDisks request) {
   CO_TRY_VOID(is_init ? check_storage_feature(call) : check_storage_exists(call));
@@ -291,42 +275,6 @@ StoragePlanTask protect_storage(ApiCall& call, api::PlainStorageChange request) 
   CO_TRY(const bool is_due, is_change_due(request.consent, change));
   if (is_due) CO_TRY_VOID(co_await apply_protection(call, change));
   co_return storage_plan_of(change);
-}
-
-ports::Task<core::Result<api::StorageBucket>> create_storage_bucket(ApiCall& call,
-                                                                    api::NewStorageBucket bucket) {
-  StorageModule& storage = *call.options.modules.storage;
-  const std::string& name = bucket.name;
-  if (!container::stream_stack::is_bucket_name(name)) {
-    co_return core::fail(Errc::invalid,
-                         fmt::format("the bucket name '{:.80}' must have 3 to 63 lowercase "
-                                     "letters, digits and inner hyphens",
-                                     name));
-  }
-  container::SetCeph command{call.service.view()->ceph, "an operator turned the S3 gateways on",
-                             call.timers.wall_now()};
-  if (command.row.stage != container::CephStage::ready) co_return no_storage();
-  if (command.row.gateways == container::CephGateways::off) {
-    command.row.gateways = container::CephGateways::requested;
-    CO_TRY_VOID(co_await call.service.propose(command));
-  }
-  const StorageModule::Progress nodes = co_await storage.progress();
-  CO_TRY_VOID(check_gateways(nodes));
-  const container::StatePtr view = call.service.view();
-  const auto node = find_node_id(*view, ceph_coordinator(*view));
-  if (!node) co_return core::fail(Errc::unavailable, "no host of the storage is reachable");
-  const BucketRequest request{name};
-  const auto keys =
-      co_await call_if_reachable(storage.context(), *node, request, kStorageCallTimeout);
-  if (!keys) {  // The request can be repeated, whatever it did.
-    const Errc code = keys.error().code == Errc::unknown ? Errc::unavailable : keys.error().code;
-    co_return core::fail(code, keys.error().context);
-  }
-  co_return api::StorageBucket{.name = name,
-                               .port = container::kCephGatewayPort,
-                               .region = "us-east-1",
-                               .access_key = keys->access_key,
-                               .secret_key = keys->secret_key};
 }
 
 ports::Task<core::Result<std::string>> check_storage_without(ApiCall& call, std::string node) {
