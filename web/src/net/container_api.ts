@@ -576,6 +576,10 @@ export interface NewStorageDisks {
   plan?: string[]
 }
 
+export interface NewStoragePool {
+  name: string
+}
+
 export interface NewVolumeBackup {
   volume: string
   node?: string
@@ -1223,6 +1227,11 @@ export interface StorageHost {
 export interface StoragePlan {
   plan: string[]
   warnings: string[]
+}
+
+export interface StoragePool {
+  name: string
+  config: string
 }
 
 export interface StorageProblem {
