@@ -32,7 +32,7 @@ Keeper::Keeper(ports::asio::any_io_executor executor, Run& run, std::uint32_t li
       life_(life),
       writing_(executor, run.options.endpoints, honest_client(), life),
       // Through another node than the writes: what is acknowledged through one is seen by all.
-      reading_(executor, run.options.endpoints, adapters::HttpClientOptions(), life + 1),
+      reading_(executor, run.options.endpoints, impatient_client(), life + 1),
       random_(std::hash<std::string>{}(run.ledger.run()) ^ (life + kFirstKeeper)) {}
 
 std::string Keeper::stream_name(const std::string& stream) const {
@@ -212,12 +212,15 @@ ports::Task<Reply> Keeper::carry_out(StreamClient& client, Call call) {
   const std::size_t number = history.call(call);
   run_.note(did_line(life_, text_of(number, call)));
   const auto began = Clock::now();
+  // Counted from the end of the first attempt, which waits long for a node that hangs.
+  std::optional<Clock::time_point> give_up_at;
   const bool repeats = call.is_write() && (call.verb != Verb::append || !call.producer.empty());
   core::ClientBackoff backoff(number, kLongestPause);
   Reply reply;
   for (bool again = false;;) {
     const auto answer = co_await send(client, call);
     const auto waited = Clock::now() - began;
+    if (!give_up_at) give_up_at = Clock::now() + run_.options.patience;
     const bool down = !answer && answer.error().code == core::Errc::unavailable;
     const bool not_now = answer && (answer->status == 429 || answer->status == 507);
     const bool passing =
@@ -231,7 +234,7 @@ ports::Task<Reply> Keeper::carry_out(StreamClient& client, Call call) {
     if (!open && !not_now && !ailing) break;
     if (open && !down && !repeats && call.is_write()) break;  // A plain append: lost.
     again = again || (open && !down);
-    if (waited > run_.options.patience || !run_.gave_up.empty()) {
+    if (Clock::now() > *give_up_at || !run_.gave_up.empty()) {
       if (run_.gave_up.empty())
         run_.gave_up = stream_name(call.stream) + ": no response within --timeout";
       reply = Reply{};

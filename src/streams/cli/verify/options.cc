@@ -40,6 +40,12 @@ std::vector<FlagSpec> verify_flags() {
   return with_endpoint(std::move(flags));
 }
 
+adapters::HttpClientOptions impatient_client() {
+  adapters::HttpClientOptions options;
+  options.silence_timeout = kAnswerWithin;
+  return options;
+}
+
 core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   VerifyOptions options;
   TRY(options.endpoints, endpoints_of(flags, "endpoint"));

@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 
+#include "base/adapters/http/client.h"
 #include "base/cli/client/endpoints.h"
 #include "streams/cli/kafka/kafka_client.h"
 
@@ -26,6 +27,9 @@ struct VerifyOptions {
   bool keep = false;
   bool json = false;
 };
+
+/// Leaves a node that hangs. Use it only for requests that may take effect after their retry.
+adapters::HttpClientOptions impatient_client();
 
 std::vector<FlagSpec> verify_flags();
 core::Result<VerifyOptions> parse_verify_options(const Flags& flags);

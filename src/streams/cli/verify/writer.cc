@@ -15,7 +15,7 @@ void Run::note(const std::string& line) {
 Writer::Writer(ports::asio::any_io_executor executor, Run& run, std::uint32_t number)
     : run_(run),
       number_(number),
-      client_(executor, run.options.endpoints, adapters::HttpClientOptions(), number),
+      client_(executor, run.options.endpoints, impatient_client(), number),
       random_(std::hash<std::string>{}(run.ledger.run()) + number),
       backoff_(random_.next(), kLongestPause) {}
 
