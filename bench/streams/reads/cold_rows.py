@@ -1,6 +1,7 @@
 """The rows in which one node reads from a distant bucket."""
 import asyncio
 import concurrent.futures
+import multiprocessing
 import os
 import pathlib
 import re
@@ -119,6 +120,15 @@ def append_p99_beside(far: FarNode, work: Callable[[], object]) -> float:
     return p99
 
 
+def download_in_another_process(far: FarNode) -> None:
+    """The load of a cold read on the machine, without any work for the node."""
+    process = multiprocessing.get_context("fork").Process(target=far.download_seconds)
+    process.start()
+    process.join()
+    if process.exitcode != 0:
+        raise SystemExit("the download failed")
+
+
 def appends_beside_reader(folder: pathlib.Path, rounds: int) -> None:
     """The WAL has a bucket of its own, because the reader saturates the model's process. The data is four times the cache."""
     wal_bucket: Any = Places("far-s3", folder / "wal-bucket")  # type: ignore[no-untyped-call]
@@ -130,13 +140,15 @@ def appends_beside_reader(folder: pathlib.Path, rounds: int) -> None:
                 subprocess.run(["chrt", "--all-tasks", "--idle", "--pid", "0", str(process.pid)], check=True)
             for name, wal in (("a local disk", far.node.flags["wal"]), ("far-s3", wal_bucket.flags()["storage"])):
                 far.restart_cold(wal=wal, upload_interval_sec=5)
-                alone, beside = [], []
+                alone, beside, control = [], [], []
                 for _ in range(rounds):
                     alone.append(asyncio.run(append_p99_ms(far.node.port, 5)))
                     beside.append(append_p99_beside(far, lambda: read_with_http(far)))
+                    control.append(append_p99_beside(far, lambda: download_in_another_process(far)))
                 report(f"append p99 with the WAL on {name}, ms", alone)
                 report("  beside a cold reader, ms", beside)
                 report("  ratio", [b / a for a, b in zip(alone, beside, strict=True)], "required 2, target 1.2")
+                report("  beside a download that bypasses the node, ms", control)
     finally:
         wal_bucket.stop()
 
