@@ -70,6 +70,7 @@ def measure_stream_stack(stack: Any, config: dict[str, Any]) -> Figures:
     figures = measure_http(stack) | measure_producer(config, topic)
     stack.client(f"topic rm {topic}")
     time.sleep(SECONDS)  # For uploads and deletions.
+    stack.shell("radosgw-admin gc process --include-all")  # Otherwise a later round would pay for it.
     return figures
 
 

@@ -1,5 +1,6 @@
 """Power cuts: what was acknowledged is there after any of them, and nothing else is."""
 import contextlib
+import itertools
 import os
 import random
 import shutil
@@ -140,6 +141,18 @@ def test_a_power_cut_while_a_wal_segment_becomes_a_data_object_loses_nothing(tmp
     cuts = steps if is_long else steps[:8]
     assert Replay(run, tmp_path / "cuts").cut(cuts, all_choices) == []
     assert Replay(run, tmp_path / "lost", loses_log=True).cut(cuts[::2], lambda cut, disk: [AllLost()]) == []
+
+
+@pytest.mark.parametrize("run", ["file"], indirect=True)
+def test_a_start_syncs_the_last_segment_of_a_killed_node_before_it_seals_the_wal(run):
+    """The node may have died between a write and its sync. Readers must not see a record that a power cut can still take."""
+    disk, with_records = run.disk(), {}
+    for operation in run.operations[:run.killed_at]:
+        disk.carry_out(operation)
+        if operation.kind == Kind.WRITE and operation.position > 0 and disk.paths[operation.inode].endswith(".wal"):
+            with_records[disk.paths[operation.inode]] = operation.inode
+    start = itertools.takewhile(lambda operation: operation.name != "sealed", run.operations[run.killed_at:])
+    assert with_records[max(with_records)] in {operation.inode for operation in start if operation.kind == Kind.SYNC}
 
 
 def test_the_run_reaches_everything_that_a_cut_may_hit(run, tmp_path):

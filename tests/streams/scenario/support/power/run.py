@@ -75,6 +75,7 @@ class Run:
     def _work(self):
         self._live(lambda acts: acts // 2)
         self.journal.kill(self.node)
+        self.killed_at = len(self.journal.read())
         self._live(lambda acts: acts)
         self._wait_for_background_work()
         time.sleep(0.3)  # What it leaves is removed.
