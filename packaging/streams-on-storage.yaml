@@ -75,8 +75,8 @@ services:
       # For a WAL in the bucket. A request to the gateway costs no money, so this can be below the default of 50 ms.
       CLOUDULER_WAL_FLUSH_MS: ${STREAMS_WAL_FLUSH_MS:-10}
       CLOUDULER_HEARTBEAT_INTERVAL_SEC: "1"
-      # The time in which PostgreSQL or its drive is away does not count.
-      CLOUDULER_NODE_TIMEOUT_SEC: "3"
+      # The time in which PostgreSQL or its drive is away does not count. Raise this if healthy nodes are fenced under load.
+      CLOUDULER_NODE_TIMEOUT_SEC: "6"
       # Outlasts Ceph's reaction to the loss of a disk.
       CLOUDULER_WAL_STALL_TIMEOUT: 10s
       CLOUDULER_LEASE_TTL_SEC: "6"
@@ -102,7 +102,7 @@ services:
       retries: 6
       start_period: 5m
 
-  # For commands that open the stores themselves: clouduler service run STACK.admin -- fsck
+  # For commands that open the stores themselves: clouduler service run STACK.admin -- admin recover
   admin:
     <<: *program
     command: [fsck]

@@ -79,11 +79,13 @@ ports::Task<int> check_pool(std::string url, Findings& findings) {
     probed = co_await wals->probe();
   }
   if (probed) {
-    findings.push_back({"ceph pool", Status::ok, url + " passes the probe of sealed objects"});
+    findings.push_back(
+        {"ceph pool", Status::ok, url + " is writable, and rejects writes to a sealed WAL"});
   } else {
     const std::string remedy = probed.error().remedy();
-    findings.push_back({"ceph pool", Status::fail, url + ": " + probed.error().problem(),
-                        remedy.empty() ? "check `ceph status` and the pool" : remedy});
+    findings.push_back(
+        {"ceph pool", Status::fail, url + ": " + probed.error().problem(),
+         remedy.empty() ? "check the user's capabilities and `ceph status`" : remedy});
   }
   co_return kDone;
 }

@@ -229,17 +229,16 @@ Task<core::Result<core::WalPlace>> Admission::claim_wals() {
   const auto& lives = nodes().lives;
   const auto mine = std::find_if(lives.begin(), lives.end(), is_mine);
   const bool may_be_new = mine == lives.end();
-  const core::Life life = may_be_new ? core::Life{} : mine->life;
   auto place = co_await wals_.claim(nodes().cluster.identity, options_.fresh_wal, may_be_new);
   if (!place && place.error().code == Errc::conflict && nodes().rows.empty()) {
     place.error().context +=
         ". The command log was empty; if it was lost, rebuild it with `clouduler admin recover`";
   }
-  if (!place && place.error().code == Errc::not_found) {
+  if (!place && place.error().code == Errc::not_found && !may_be_new) {
     place.error().context += fmt::format(
-        "; the write-ahead log of {} may hold records that are "
-        "nowhere else: {}",
-        text_of(life), what_to_do(life));
+        "; the write-ahead log of {} may hold records that are nowhere else. That log is in {}. "
+        "Set --wal to that location, {}",
+        text_of(mine->life), mine->wal.url, what_to_do(mine->life));
   }
   co_return place;
 }

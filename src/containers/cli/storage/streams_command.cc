@@ -256,11 +256,9 @@ CommandSpec deploy_streams_command() {
       .run = deploy_streams,
       .details =
           "The command creates a bucket, a pool, secrets, a certificate and an image, and deploys "
-          "the "
-          "stack "
-          "NAME, which defaults to streams. It needs the admin role and Docker. Run it again after "
-          "an interruption, an upgrade or a change of nodes: it keeps the secrets and the values "
-          "of earlier flags."};
+          "the stack NAME, which defaults to streams. It needs the admin role and Docker. Run it "
+          "again after an interruption, an upgrade or a change of nodes: it keeps the secrets and "
+          "the values of earlier flags."};
 }
 
 }  // namespace app

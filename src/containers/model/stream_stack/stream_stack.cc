@@ -217,8 +217,8 @@ void plan_wal(const Options& options, const Project& project, Plan& plan) {
   const bool was_in_pool = stored(project, "STREAMS_WAL").starts_with("rados://");
   plan.needs_pool = options.wal.empty() ? was_in_pool : options.wal == "rados";
   plan.moves_to_pool = plan.needs_pool && !was_in_pool;
-  plan.lacks_ceph = plan.moves_to_pool && project.compose &&
-                    project.compose->find(kCephSecret) == std::string::npos;
+  plan.lacks_ceph =
+      plan.needs_pool && project.compose && project.compose->find(kCephSecret) == std::string::npos;
   if (!options.wal.empty() && !plan.needs_pool) {
     plan.variables["STREAMS_WAL"] = options.wal == "s3" ? "" : kPostgresWal;
     plan.variables["STREAMS_WAL_FLUSH_MS"] = options.wal == "s3" ? "" : "0";

@@ -29,9 +29,11 @@ tl::unexpected<core::Error> rados_refusal(Errc code, std::string problem, std::s
 
 tl::unexpected<core::Error> connect_failure(const RadosUrl& url, int result) {
   const std::string problem = fmt::format("cannot connect to Ceph as client.{}", url.user);
-  if (result == -ETIMEDOUT) {
-    return core::fail(Errc::unavailable, problem + ": no monitor responds",
-                      fmt::format("check `mon_host` in {}, and the monitors", url.config));
+  if (result == -ETIMEDOUT) {  // librados also waits in vain if it has found no key.
+    return core::fail(Errc::unavailable, problem + ": no monitor responds, or the key is missing",
+                      fmt::format("check the monitors, and `mon_host`, `key` or `keyring` in {}; "
+                                  "the default keyring is /etc/ceph/ceph.client.{}.keyring",
+                                  url.config, url.user));
   }
   return rados_refusal(
       Errc::unavailable, fmt::format("{}: {}", problem, errno_text(result)),

@@ -91,6 +91,7 @@ TEST_F(StreamStackTest, OnlyANewStackWithABuiltImageDefaultsToRados) {
 
 TEST_F(StreamStackTest, AnEarlierStackNeedsTheSecretAndTheFormatLevelForRados) {
   deploy();
+  const auto earlier = project().compose;
   EXPECT_FALSE(plan().needs_pool || plan().lacks_ceph);
   options().wal = "rados";
   EXPECT_TRUE(plan().moves_to_pool && plan().lacks_ceph);
@@ -100,7 +101,9 @@ TEST_F(StreamStackTest, AnEarlierStackNeedsTheSecretAndTheFormatLevelForRados) {
   EXPECT_TRUE(check_stream_format(options(), 12));
   options().wal.clear();
   project().variables.merge(pool_variables("pool"));
-  EXPECT_TRUE(plan().needs_pool && !plan().moves_to_pool);
+  EXPECT_TRUE(plan().needs_pool && !plan().moves_to_pool && !plan().lacks_ceph);
+  project().compose = earlier;
+  EXPECT_TRUE(plan().lacks_ceph);
 }
 
 TEST_F(StreamStackTest, TheWalAndItsIntervalChangeOnlyWithTheFlag) {

@@ -80,6 +80,8 @@ def test_the_stack_survives_the_loss_of_its_directory_and_of_a_gateway(system, t
         lose_the_directory(stack)
         check_the_pool(stack)
         stop_one_gateway(stack.deploy("--wal s3"))
+        stack.shell(guide_block("mon_allow_pool_delete"))
+        assert "streams" not in stack.shell("ceph osd pool ls; radosgw-admin bucket list")
 
 
 @pytest.mark.parametrize("system", ["debian-12"])

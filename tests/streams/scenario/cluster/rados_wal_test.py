@@ -107,7 +107,8 @@ def test_fsck_names_a_corrupt_segment_and_a_restored_one_is_replayed(new_node, p
     assert found.returncode == 1 and name.encode() in found.stdout and b"does not match its checksum" in found.stdout
     pool.rados("put", name, tmp_path / "good")
     assert b" 0 damaged" in node.cli("fsck", "--wal", pool.url)
-    assert text_of(node.start(), "s") == "precious"
+    assert f"That log is in {pool.url}" in refusal(node, wal=f"file://{tmp_path}/empty")
+    assert text_of(node.start(wal=pool.url), "s") == "precious"
 
 
 def test_a_cluster_moves_to_the_pool_one_node_at_a_time_and_only_after_its_upgrade(cluster, pool):
@@ -139,7 +140,7 @@ def test_a_backup_of_an_earlier_level_is_restored_for_a_wal_in_the_pool(new_node
     assert_intact(node)
 
 
-def test_doctor_and_serve_name_a_wrong_pool(new_node, pool):
+def test_doctor_and_serve_name_a_wrong_pool_and_a_missing_key(new_node, pool, tmp_path):
     def finding(url):
         done = node.cli("doctor", "streams", "--json", "--wal", url, check=False)
         return next(one for one in json.loads(done.stdout)["checks"] if one["check"] == "ceph pool")
@@ -147,6 +148,8 @@ def test_doctor_and_serve_name_a_wrong_pool(new_node, pool):
     assert finding(pool.url)["status"] == "ok" and pool.rados("ls") == b""
     assert finding(wrong)["status"] == "fail"
     assert "Ceph has no pool none" in refusal(node, wal=wrong)
+    (tmp_path / "no-key.conf").write_text(pool.config.read_text().rpartition("key = ")[0] + f"keyring = {tmp_path}/none\n")
+    assert "keyring" in finding(f"rados://wal@wal?conf={tmp_path}/no-key.conf")["remedy"]
 
 
 def test_only_a_wal_in_ceph_needs_its_library(new_node, tmp_path):
