@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -11,6 +12,7 @@
 
 #include "base/core/encoding/crc64.h"
 #include "streams/adapters/postgres/schema.h"
+#include "tests/base/support/wait_until.h"
 #include "tests/streams/adapters/postgres_node_log.h"
 #include "tests/streams/support/postgres_server.h"
 #include "tests/streams/support/statement_proxy.h"
@@ -137,6 +139,29 @@ TEST_F(PostgresLogTest, RacingWritersGetEveryEntryInOnce) {
       EXPECT_EQ((*entries)[at].index, Index{at + 1});
     }
   }
+}
+
+TEST_F(PostgresLogTest, ABusyWriterDoesNotStarveAnotherOnASlowServer) {
+  NodeLog quiet(url_);
+  execute("CREATE FUNCTION " + schema_ +
+          ".slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.2); RETURN NULL; "
+          "END'; CREATE TRIGGER slow AFTER INSERT ON " +
+          schema_ + ".log FOR EACH ROW EXECUTE FUNCTION " + schema_ + ".slow()");
+  std::atomic<int> appended = 0;
+  std::jthread busy([&](const std::stop_token& stop) {
+    NodeLog log(url_);
+    while (!stop.stop_requested()) appended += log.append({"busy"}) ? 1 : 0;
+  });
+  constexpr int kBeats = 5;
+  int overtaken = 0;
+  for (int i = 0; i < kBeats; ++i) {
+    const int earlier = appended;
+    tests::wait_until([&] { return appended > earlier; });
+    const int before = appended;
+    ASSERT_TRUE(quiet.append({"heartbeat"}));
+    overtaken += appended - before;
+  }
+  EXPECT_LE(overtaken, 3 * kBeats);
 }
 
 TEST_F(PostgresLogTest, AnAppendOfAnotherNodeWakesWhoWaits) {

@@ -56,7 +56,7 @@ def check_the_pool(stack):
     assert "/origin" in stack.shell(f"{rados} --pool {pool} ls")
     assert "not permitted" in stack.shell(f"! {rados} --pool cephfs_data put name /etc/hostname 2>&1")
     host.sh(f"ceph osd pool set {pool} min_size 1")
-    assert pool in str(stack.lab.wait_storage("degraded"))
+    stack.lab.wait("a warning", lambda: f"{pool} can lose acknowledged writes" in str(host.json("storage status")))
     host.sh(f"ceph osd pool set {pool} min_size 2; ceph osd pool set-quota {pool} max_bytes 1")
     append = "echo more | (. streams/client.env; timeout 20 clouduler stream append orders --token-file app.token) 2>&1"
     stack.lab.wait("a refused append", lambda: "quota" in stack.shell(f"{append} || true"))

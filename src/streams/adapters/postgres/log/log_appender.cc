@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <thread>
 #include <utility>
 
@@ -17,6 +18,15 @@ using core::Index;
 // Between attempts while PostgreSQL is away or says no.
 constexpr auto kPause = std::chrono::milliseconds(50);
 
+/// The losers of a race need one more round trip than the winner, who would win every time as long
+/// as it has more to append. Their heartbeats would starve, so the winner of a slow race waits.
+std::chrono::nanoseconds wait_after_insert(std::chrono::nanoseconds duration) {
+  constexpr std::chrono::nanoseconds kSlowInsert = std::chrono::milliseconds(20);
+  constexpr std::chrono::nanoseconds kLongestWait = std::chrono::milliseconds(250);
+  return duration < kSlowInsert ? std::chrono::nanoseconds(0)
+                                : std::min(duration / 4, kLongestWait);
+}
+
 }  // namespace
 
 LogAppender::LogAppender(SqlSession session, KnownEnd& known, KnownServer& server,
@@ -29,12 +39,16 @@ LogAppender::LogAppender(SqlSession session, KnownEnd& known, KnownServer& serve
 
 core::Result<Index> LogAppender::append(const std::vector<std::string>& batch,
                                         std::string expected_server) {
+  std::this_thread::sleep_until(next_insert_at_);
   const auto deadline = std::chrono::steady_clock::now() + patience_;
   Attempt attempt{draft_behind(known_.get(), batch), std::move(expected_server), {}};
   for (;;) {
+    const auto began = std::chrono::steady_clock::now();
     const auto tried = try_insert(attempt);
     if (tried && *tried == Tried::other_server) return end_on_other_server(attempt);
     if (tried && *tried == Tried::inserted) {
+      const auto now = std::chrono::steady_clock::now();
+      next_insert_at_ = now + wait_after_insert(now - began);
       note_durable(attempt.draft);
       return attempt.draft.entries.front().index;
     }

@@ -54,6 +54,7 @@ class LogAppender {
   KnownServer& server_;
   const std::atomic<bool>& is_stopping_;
   std::chrono::milliseconds patience_;
+  std::chrono::steady_clock::time_point next_insert_at_{};
 };
 
 }  // namespace adapters
