@@ -2,6 +2,7 @@
 
 A host has processes, mounts, /run, a network, a boot id and cgroups of its own (tests/containers/support/docker_host.sh), so that
 three to five of them run side by side, and one dies as by a power cut. All of it ends with the test, also with one that is killed."""
+import contextlib
 import itertools
 import os
 import pathlib
@@ -94,7 +95,8 @@ class HostProcess:
 
     def send_signal(self, number):
         if self._entry.poll() is None:
-            os.kill(self.pid, number)
+            with contextlib.suppress(ProcessLookupError):  # The process ends a moment before its entry.
+                os.kill(self.pid, number)
             if number == signal.SIGCONT:
                 self._entry.send_signal(number)  # The entry stops along with it.
 
