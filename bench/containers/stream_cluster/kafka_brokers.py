@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from compacting_servers import free_port, java  # type: ignore[import-not-found]
+from compacting_servers import free_port, java
 from confluent_kafka.admin import AdminClient
 from producer_load import TIMEOUT_SEC, client_config
 

@@ -6,6 +6,7 @@
 #include "base/ports/task.h"
 #include "containers/model/storage/ceph_settings.h"
 #include "containers/model/storage/ceph_step.h"
+#include "containers/model/storage/client_config.h"
 #include "containers/model/storage/disk_wipe.h"
 
 namespace ports {

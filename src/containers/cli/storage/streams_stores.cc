@@ -9,14 +9,15 @@
 #include "base/cli/client/client_loop.h"
 
 namespace app {
-namespace {
-
-constexpr std::chrono::seconds kStoreRetryDelay(2);
 
 /// The part of a stream node's `GET /admin/cluster` that this command needs.
 struct StreamFormat {
   std::uint64_t format_level;
 };
+
+namespace {
+
+constexpr std::chrono::seconds kStoreRetryDelay(2);
 
 template <class Response, class Request>
 ports::Task<core::Result<Response>> create_store(AdminCall& call, std::string kind,

@@ -10,7 +10,6 @@
 #include "base/adapters/files/whole_file.h"
 #include "base/core/encoding/uuid.h"
 #include "containers/adapters/ceph/ceph_client.h"
-#include "containers/model/storage/client_config.h"
 
 namespace adapters {
 namespace {
