@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(clouduler LANGUAGES CXX)
 
 option(CLOUDULER_TESTS "Define the tests and benchmarks; needs GoogleTest and Google Benchmark" OFF)
@@ -7,9 +7,10 @@ option(CLOUDULER_WERROR "Treat warnings as errors, as CI does" OFF)
 option(CLOUDULER_UNITY "Compile the files of a folder together, which makes cold builds faster" ON)
 set(CLOUDULER_SEPARATE "" CACHE STRING "A regular expression for files to compile alone, so that they rebuild quickly")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are no modules, and ccache cannot cache a scanned file.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
@@ -88,10 +89,7 @@ clouduler_executable(clouduler SOURCES src/main/main.cc DEPS main_cli LIBS alloc
 if(CLOUDULER_SANITIZE MATCHES thread)
   target_sources(clouduler_main PRIVATE tests/base/sanitizers/libuv_close.cc)
 endif()
-# The packages put libraries there. DT_RPATH, unlike DT_RUNPATH, also applies to their dependencies.
-target_link_options(clouduler PRIVATE LINKER:--disable-new-dtags LINKER:--build-id)
-set_target_properties(clouduler PROPERTIES
-  INSTALL_RPATH "$ORIGIN/../lib/clouduler" BUILD_WITH_INSTALL_RPATH ON)
+target_link_options(clouduler PRIVATE LINKER:--build-id)
 if(MOLD OR LLD)
   # Keep the static initialisers together, as the GNU linker does. Scattered, they page in the whole
   # program at startup, including the service that does not run.

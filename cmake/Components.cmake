@@ -5,10 +5,10 @@
 # nlohmann/json and spdlog stay out: g++ instantiates their templates again in every file that uses
 # the precompiled header, which costs a second each time.
 set(PCH_PURE
-  <algorithm> <array> <charconv> <chrono> <compare> <cstddef> <cstdint> <cstring> <deque>
+  <algorithm> <array> <charconv> <chrono> <compare> <cstddef> <cstdint> <cstring> <deque> <expected>
   <functional> <iterator> <limits> <map> <memory> <optional> <set> <span> <string> <string_view>
   <tuple> <type_traits> <utility> <variant> <vector>
-  <fmt/format.h> <tl/expected.hpp>)
+  <fmt/format.h>)
 set(PCH_ASYNC ${PCH_PURE}
   <boost/asio/awaitable.hpp> <boost/asio/co_spawn.hpp> <boost/asio/detached.hpp>
   <boost/asio/io_context.hpp> <boost/asio/steady_timer.hpp> <boost/asio/use_awaitable.hpp>

@@ -3,7 +3,6 @@
 find_package(Threads REQUIRED)
 find_package(Boost 1.81 REQUIRED CONFIG)
 find_package(OpenSSL REQUIRED)
-find_package(tl-expected REQUIRED CONFIG)
 find_package(fmt REQUIRED CONFIG)
 find_package(spdlog REQUIRED CONFIG)
 find_package(nlohmann_json REQUIRED CONFIG)
@@ -53,7 +52,7 @@ endif()
 add_library(packages INTERFACE)
 target_include_directories(packages INTERFACE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR})
 target_link_libraries(packages INTERFACE
-  Boost::headers Threads::Threads tl::expected fmt::fmt spdlog::spdlog CLI11::CLI11
+  Boost::headers Threads::Threads fmt::fmt spdlog::spdlog CLI11::CLI11
   nlohmann_json::nlohmann_json simdjson::simdjson pugixml::pugixml yaml-cpp prometheus-cpp::core
   OpenSSL::SSL OpenSSL::Crypto CURL::libcurl SQLiteCpp PostgreSQL::PostgreSQL ZLIB::ZLIB
   ${RAFT_LIBRARIES} PkgConfig::cbor PkgConfig::isal PkgConfig::zstd PkgConfig::lz4 PkgConfig::snappy PkgConfig::re2

@@ -1,5 +1,38 @@
 # What makes building quick, and what the presets switch on.
 
+# conda-forge's newest cross compiler for arm64 is one release behind.
+set(oldest_gcc 16)
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_gcc 15)
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS oldest_gcc)
+  message(FATAL_ERROR "${CMAKE_CXX_COMPILER} is GCC ${CMAKE_CXX_COMPILER_VERSION}, but the build needs GCC "
+    "${oldest_gcc}; remove ${CMAKE_BINARY_DIR} and run ./dev build, which installs it")
+endif()
+
+# clang would otherwise use the C++ library of the distribution's older GCC.
+set(gcc ${CMAKE_CXX_COMPILER})
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  set(gcc g++)
+  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/dev/gcc_headers.sh OUTPUT_VARIABLE gcc_headers
+    COMMAND_ERROR_IS_FATAL ANY)
+  separate_arguments(gcc_headers UNIX_COMMAND ${gcc_headers})
+  add_compile_options(${gcc_headers})
+  add_link_options(-L${CMAKE_BINARY_DIR}/runtime)
+endif()
+
+# The compiler's libstdc++ is newer than Debian's. Programs find it in runtime/ beside them, and after
+# an installation in lib/clouduler. DT_RPATH, unlike DT_RUNPATH, also applies to their dependencies.
+execute_process(COMMAND ${gcc} -print-file-name=libstdc++.so OUTPUT_VARIABLE libstdcxx
+  OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/runtime)
+foreach(name libstdc++.so libstdc++.so.6)
+  file(CREATE_LINK ${libstdcxx} ${CMAKE_BINARY_DIR}/runtime/${name} SYMBOLIC)
+endforeach()
+set(CMAKE_INSTALL_RPATH "$ORIGIN/runtime;$ORIGIN/../lib/clouduler")
+set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
+add_link_options(LINKER:--disable-new-dtags)
+
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # A precompiled header is usable from the cache only with these; work trees share one cache.
@@ -30,14 +63,13 @@ if(CLOUDULER_SANITIZE MATCHES "thread")
   add_compile_definitions(BOOST_ASIO_DISABLE_STD_ATOMIC)
 endif()
 if(CLOUDULER_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-mismatched-new-delete)  # g++ 12 sees it in coroutine frames that are fine
+  add_compile_options(-Wno-mismatched-new-delete)  # g++ sees it in coroutine frames that are fine
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ collects garbage from 128 MB on, which takes a fifth of its time here. Start at 1 GB.
   add_compile_options(--param=ggc-min-heapsize=1048576 -pipe)
 endif()
-if(CLOUDULER_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
-    AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13 AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+if(CLOUDULER_COLD_FLAGS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   # -O2 sets these, and g++ rejects a precompiled header that was built with other values.
   list(APPEND CLOUDULER_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)
 endif()
@@ -57,11 +89,13 @@ if(CLOUDULER_WERROR)
   endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # g++ 12 reports these inside inlined library code (coroutine frames, std::string, tl::expected)
+  # g++ reports these inside inlined library code (coroutine frames, std::string, std::expected)
   # where nothing is wrong; clang and the sanitizers look for the same mistakes.
   target_compile_options(warnings INTERFACE
     -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread
     -Wno-array-bounds -Wno-dangling-pointer -Wno-free-nonheap-object -Wno-mismatched-new-delete)
+  # It reports every reference that a function returns from a temporary argument, such as a view.
+  target_compile_options(warnings INTERFACE -Wno-dangling-reference)
   # In a unity build g++ takes every .cc file for a header.
   target_compile_options(warnings INTERFACE -Wno-subobject-linkage)
 endif()

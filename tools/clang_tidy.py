@@ -29,7 +29,8 @@ def compiler_flags() -> list[str]:
     words = shlex.split(next(entry["command"] for entry in entries if "containers_adapters.dir" in entry["command"]))
     paths = [path for flag, path in zip(words, words[1:], strict=False) if flag == "-isystem"]
     system = ["-isystem" + path.removeprefix(f"{ROOT}/") for path in paths]  # Relative, so that clones share the cache.
-    return ["-std=c++20", "-Isrc", "-I.", *system, *(word for word in words if word.startswith("-D"))]
+    system += subprocess.check_output([ROOT / "tools/dev/gcc_headers.sh"], text=True).replace(f"{ROOT}/", "").splitlines()
+    return ["-std=c++23", "-Isrc", "-I.", *system, *(word for word in words if word.startswith("-D"))]
 
 
 @functools.cache

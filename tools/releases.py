@@ -104,6 +104,7 @@ def build(release: Release, repository: Path, work: Path) -> Path:
     # Newer compilers may warn about old code. Inside a git hook, GIT_DIR would redirect the checkout.
     env = {name: value for name, value in os.environ.items()
            if name not in ("CLOUDULER_WERROR", "GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE")}
+    env["PATH"] = f"/usr/bin:{env['PATH']}"  # These releases were written for Debian's compiler.
     source, log = work / "source", work.with_suffix(".log")
     for words in (["clone", "--shared", "--no-checkout", str(repository), str(source)],
                   ["-C", str(source), "checkout", "--detach", release.commit, "--"]):

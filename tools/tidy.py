@@ -26,8 +26,6 @@ BANNED = [
     ("tests", r"sleep_for|sleep_until\(std|\b(u|nano)?sleep\(", "a test waits for a fact, not for time"),
     ("tests", r"this_thread::yield", "every wait has a deadline: use tests::wait_until"),
     ("all", r"using namespace std;", "write std::"),
-    ("all", r"\} while \([^;{]*\bco_await\b",
-     "g++ 12 makes a trap of a co_await in the condition of a do loop: name its result first"),
     ("all", r'#include "[^/"]+"', "include by path from src/ or the root"),
     ("all", r'#include "(src/|\.\.?/)', "include by path from src/ or the root"),
 ]
@@ -69,65 +67,6 @@ def without_literals(code):
     return re.sub(r'"(\\.|[^"\\\n])*"|\'(\\.|[^\'\\\n])\'', lambda m: "s" * len(m[0]), code)
 
 
-def coroutine_traps(code):
-    """Offsets where a braced or capturing-lambda temporary is built inside a co_await expression."""
-    code = without_literals(code)
-    for start in re.finditer(r"(?<!operator )\bco_await\b", code):
-        depth, before = 0, ""
-        for at in range(start.end(), len(code)):
-            char = code[at]
-            if char in ")]}" and depth == 0 or char == ";":
-                break
-            if char == "{":
-                if depth == 0 and before in {")", ""}:
-                    break  # the body of an if or a loop
-                yield start.start()
-                break
-            if char == "[" and before in "(,=" and code[at + 1:at + 2] != "]":
-                yield start.start()
-                break
-            depth += (char in "([") - (char in ")]")
-            if not char.isspace():
-                before = char
-
-
-LOCAL_VARIABLE = re.compile(r"(?:^|[;{}]|\b(?:if|for|while|switch) \()\s*(?:CO_TRY\(|(?:const|auto)\b"
-                            r"|(?!co_|return\b|else\b|using\b)[\w:]+(?:<[^;]*>)?[&*]? \w+(?: =|[;{(]))")
-CONTROL_HEAD = re.compile(r"\s*((if|else|for|while|do|switch|case|default|try|catch)\b|$)")
-
-
-def awaited_conditions_without_locals(code: str) -> Iterator[int]:
-    """Offsets of each co_await in a condition that has no local variable in scope. g++ 12 stores the condition's
-    value with those variables. If there are none, it stores the value before the header of the coroutine's frame."""
-    if "co_await" not in code:
-        return
-    blocks: list[tuple[str, str, int]] = []  # For each open brace: the enclosing block's state.
-    visible, statement, depth = "", "", 0  # `visible` is the function's text so far, without its closed blocks.
-    for token in re.finditer(r"\w+|\s+|.", without_literals(code)):
-        text = token[0]
-        if text == "{":
-            blocks.append((visible, statement, depth))
-            visible = visible + "{" if depth == 0 and CONTROL_HEAD.match(statement) else ""
-            statement, depth = "", 0
-            continue
-        if text == "}" and blocks:
-            visible, statement, depth = blocks.pop()
-            text = ";"
-        if text == "co_await" and depth > 0:
-            head = statement
-            while (shorter := re.sub(r"\([^()]*\)", "_", head)) != head:
-                head = shorter
-            if re.search(r"\b(if|for|while|switch) \(", head) and not LOCAL_VARIABLE.search(visible):
-                yield token.start()
-        depth += (text == "(") - (text == ")")
-        visible += text
-        statement += text
-        if text == ";" and depth == 0:
-            if CONTROL_HEAD.match(statement):
-                visible = visible[:-len(statement)] + ";"  # Its variables have gone out of scope.
-            statement = ""
-
-
 def second_mechanisms(name: pathlib.Path, code: str, rules: list[tuple[str, set[str], str]], advice: str) -> list[str]:
     """Matches of each rule outside the files that own it. The rule's remedy replaces {} in `advice`."""
     return [f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {advice.format(remedy)} ({hit[0]})"
@@ -155,12 +94,6 @@ def breaches_of_code(name, text):
                 yield f"{name}:{code.count(chr(10), 0, hit.start()) + 1}: {reason} ({hit[0]})"
     yield from second_mechanisms(name, without_literals(code), PARSERS, "parse input with {}, which limits size and depth")
     yield from second_mechanisms(name, code, SINGLE_MECHANISMS, "use {}")
-    for at in coroutine_traps(code):
-        yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 destroys a braced or lambda "
-               "temporary of a co_await twice: name it first")
-    for at in awaited_conditions_without_locals(code):
-        yield (f"{name}:{code.count(chr(10), 0, at) + 1}: g++ 12 miscompiles a co_await in a condition "
-               "if no local variable is in scope: name its result first")
     if name.suffix == ".h" and not text.startswith("#pragma once\n"):
         yield f"{name}:1: the first line of a header is #pragma once"
 

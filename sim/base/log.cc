@@ -15,12 +15,12 @@ using ports::Task;
 
 namespace {
 
-tl::unexpected<core::Error> rolled_back(const ports::LogEntry& seen) {
+std::unexpected<core::Error> rolled_back(const ports::LogEntry& seen) {
   return fail(Errc::corrupt,
               fmt::format("the simulated log no longer has entry {}", core::raw(seen.index)));
 }
 
-tl::unexpected<core::Error> other_server() {
+std::unexpected<core::Error> other_server() {
   return fail(Errc::unavailable, "the simulated log is on a different server");
 }
 

@@ -27,7 +27,7 @@ class SimBackupRemote final : public ports::BackupRemote {
   ports::Task<core::Result<std::optional<ports::GitCommit>>> newest(ports::GitBranch branch,
                                                                     std::string path) override {
     co_await world_.pass(std::chrono::milliseconds(20));
-    if (failure) co_return tl::unexpected(*failure);
+    if (failure) co_return std::unexpected(*failure);
     const auto& commits = branches[{branch.url, branch.name}];
     if (commits.empty()) co_return std::nullopt;
     ports::GitCommit found{.id = commits.back().id, .files = {}};
@@ -40,7 +40,7 @@ class SimBackupRemote final : public ports::BackupRemote {
   ports::Task<core::Result<std::string>> add(ports::GitBranch branch,
                                              ports::NewGitCommit commit) override {
     co_await world_.pass(std::chrono::milliseconds(20));
-    if (failure) co_return tl::unexpected(*failure);
+    if (failure) co_return std::unexpected(*failure);
     auto& commits = branches[{branch.url, branch.name}];
     if (commit.parent != (commits.empty() ? "" : commits.back().id)) {
       co_return core::fail(core::Errc::conflict, "somebody else has changed the branch just now");

@@ -110,7 +110,7 @@ core::Result<std::string> SimMachine::create(const ports::ContainerConfig& confi
   for (const auto& mount : config.mounts) {
     const auto volume = volumes.find(mount.source);
     if (volume != volumes.end() && !volume->second.directory.empty() && copy_error) {
-      return tl::unexpected(*copy_error);
+      return std::unexpected(*copy_error);
     }
     if (mount.kind == ports::ContainerConfig::Mount::Kind::bind &&
         missing_paths.contains(mount.source)) {

@@ -27,7 +27,7 @@ class SimStorageFence final : public ports::StorageFence {
 
   ports::Task<core::Result<void>> shut_out(std::string drive, ports::SilentNode node) override {
     co_await world_.pass(takes);
-    if (failure) co_return tl::unexpected(*failure);
+    if (failure) co_return std::unexpected(*failure);
     if (node.client.empty()) {
       shut_out_of.try_emplace({std::move(drive), node.id}, world_.now());
     } else {

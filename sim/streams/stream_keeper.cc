@@ -50,7 +50,7 @@ ports::Task<core::Result<core::StreamId>> StreamClients::find_id(std::string nam
     const auto facts = co_await access_.facts(name);
     if (facts && facts->deleted) co_return core::fail(core::Errc::not_found, "it is deleted");
     if (facts) co_return facts->id;
-    if (facts.error().code == core::Errc::not_found) co_return tl::unexpected(facts.error());
+    if (facts.error().code == core::Errc::not_found) co_return std::unexpected(facts.error());
     co_await pause();
   }
 }

@@ -58,7 +58,7 @@ SimWal::Outcome SimWal::arrive(SimWalStore& store, core::Life life, Writer& writ
       writer.failing = core::Error{Errc::full, wal_name_of(life) + " is full"};
     if (is_refused) writer.failing = core::Error{Errc::unavailable, wal_name_of(life) + " refused"};
   }
-  if (writer.failing) return tl::unexpected<core::Error>(*writer.failing);
+  if (writer.failing) return std::unexpected<core::Error>(*writer.failing);
   const std::uint64_t end = log.next_position + payload.size();
   if (store.segment_bytes > 0 && log.next_position > 0 && end > store.segment_bytes) {
     log.file += 1;

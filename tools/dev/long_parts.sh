@@ -4,7 +4,7 @@
 # mutants [SERVICE_OR_NAME...]
 mutants() {
   local code=0 out
-  need python3
+  need_python
   configure_tests release
   out=$(mktemp)
   python3 tools/mutants.py "$@" 2>&1 | tee "$out" || code=$?
@@ -175,6 +175,7 @@ long_part() {
 
 # test_long [NAME]
 test_long() {
-  need python3 git
+  need git
+  need_python
   exec python3 tools/long_run.py "$1" "${LONG_PARTS[@]}"
 }

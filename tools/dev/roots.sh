@@ -62,9 +62,9 @@ need_sshd() { unpack_packages build/tools/sshd bookworm "$(dpkg --print-architec
 # The libraries that cmake/arm64.cmake cross-compiles against.
 need_arm64_sysroot() {
   [ "$(system_name)" = debian-12 ] || die "arm64 is cross-compiled on Debian 12; this is $(system_name)"
-  need g++-aarch64-linux-gnu qemu-user-static
+  need binutils-aarch64-linux-gnu qemu-user-static
   unpack_packages build/deps/sysroot-arm64 bookworm arm64 closure \
-    libc6-dev libstdc++-12-dev "${LIBRARY_PACKAGES[@]}" "${GTEST_PACKAGES[@]}"
+    libc6-dev "${LIBRARY_PACKAGES[@]}" "${GTEST_PACKAGES[@]}"
   need_raft arm64
 }
 

@@ -41,7 +41,8 @@ need_linters() {
 # need_release [VERSION]: may compile that release, which must not happen while scenarios run.
 # shellcheck disable=SC2120  # long_parts.sh passes a version.
 need_release() {
-  need python3 git
+  need git
+  need_python
   python3 tools/releases.py "$@" >/dev/null || tally 0 0 1 "the binary of an earlier release"
 }
 

@@ -54,9 +54,8 @@ def lay_out_symbols(build: Build, tree: Path) -> None:
 
 
 def dependencies(libraries: Libraries) -> str:
-    """The C and C++ runtimes must be at least as new as this machine's."""
-    oldest = {"libc6": platform.libc_ver()[1], "libstdc++6": output("g++", "-dumpversion")}
-    return ", ".join(f"{name} (>= {oldest[name]})" if name in oldest else name for name in sorted(libraries.system_packages))
+    """The C library must be at least as new as this machine's."""
+    return ", ".join(f"libc6 (>= {platform.libc_ver()[1]})" if name == "libc6" else name for name in sorted(libraries.system_packages))
 
 
 def make_deb(tree: Path, fields: dict[str, str], folder: Path, time: datetime) -> None:
@@ -104,7 +103,7 @@ def package(arch: str, work: Path) -> None:
 
 
 def install(arguments: list[str], work: Path) -> int:
-    """The program uses the libraries that it was compiled against, so none are bundled."""
+    """The program uses the system's libraries that it was compiled against, so they are not bundled."""
     lay_out(NATIVE, work, commit_time())
     return subprocess.run([work / "install.sh", *arguments], check=False).returncode
 

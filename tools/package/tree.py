@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from pathlib import Path
 
-from libraries import Libraries, licence_notices
+from libraries import CXX_RUNTIME, Libraries, licence_notices
 from man_page import man_page
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -30,8 +30,9 @@ COMPLETIONS = {"bash": "share/bash-completion/completions/clouduler", "zsh": "sh
 NOTICE = """\
 Clouduler includes other software. The folder licenses/ has the copyright notice and licence of each part.
 
-The shared libraries in lib/clouduler are unmodified copies from the Debian packages that those files are named
-after. `apt-get source PACKAGE` on {system} fetches their source, and you may replace them with other builds.
+In lib/clouduler, libstdc++ is the C++ library of GCC, whose source is at https://gcc.gnu.org. The other shared
+libraries are unmodified copies from the Debian packages that those files are named after. `apt-get source PACKAGE`
+on {system} fetches their source. You may replace any of them with other builds.
 """
 
 
@@ -64,7 +65,7 @@ def copy(source: Path, target: Path) -> None:
 
 
 def lay_out(build: Build, tree: Path, time: datetime) -> None:
-    """Everything but the bundled libraries."""
+    """Everything but the libraries that are bundled from Debian."""
     for source, target in COPIED.items():
         copy(SOURCE / source, tree / target)
     for page in [*(SOURCE / "docs").rglob("*.md"), *(SOURCE / "docs").rglob("*.png")]:
@@ -78,6 +79,8 @@ def lay_out(build: Build, tree: Path, time: datetime) -> None:
     (tree / "bin").mkdir()
     build.objcopy("--strip-all", build.program, tree / "bin/clouduler")
     (tree / "bin/clouduler").chmod(0o755)
+    build.objcopy("--strip-all", build.program.parent / "runtime" / CXX_RUNTIME, tree / "lib/clouduler" / CXX_RUNTIME)
+    (tree / "lib/clouduler" / CXX_RUNTIME).chmod(0o644)
 
 
 def bundle(libraries: Libraries, tree: Path, roots: list[Path], triplet: str, system: str) -> None:

@@ -132,7 +132,7 @@ const std::string& Flags::text(const std::string& name) const {
   return value(name).text;
 }
 
-tl::unexpected<core::Error> Flags::refuse(const std::string& name, const std::string& rule) const {
+std::unexpected<core::Error> Flags::refuse(const std::string& name, const std::string& rule) const {
   return core::fail(core::Errc::invalid, without_password(value(name).shown) + ": " + rule);
 }
 

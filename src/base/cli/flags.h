@@ -94,7 +94,7 @@ class Flags {
   core::Result<HttpUrls> http_urls(const std::string& name) const;
 
   /// The error that says why `name` cannot have the value it has.
-  tl::unexpected<core::Error> refuse(const std::string& name, const std::string& rule) const;
+  std::unexpected<core::Error> refuse(const std::string& name, const std::string& rule) const;
 
  private:
   struct Value {

@@ -37,29 +37,29 @@ std::string Error::remedy() const {
   return is_intact ? details_->remedy : std::string();
 }
 
-tl::unexpected<Error> fail(Errc code, std::string context, Cause cause) {
-  return tl::unexpected<Error>(Error(code, std::move(context), cause));
+std::unexpected<Error> fail(Errc code, std::string context, Cause cause) {
+  return std::unexpected<Error>(Error(code, std::move(context), cause));
 }
 
-tl::unexpected<Error> fail(Errc code, std::string problem, std::string remedy) {
+std::unexpected<Error> fail(Errc code, std::string problem, std::string remedy) {
   Error error(code, std::move(problem));
   if (!remedy.empty()) {
     error.context.append(kRemedySeparator).append(remedy);
     error.details_ = Error::Details{.address = {}, .remedy = std::move(remedy)};
   }
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
-tl::unexpected<Error> fail(const Error& error, std::string context) {
-  tl::unexpected<Error> reworded(error);
-  reworded.value().context = std::move(context);
+std::unexpected<Error> fail(const Error& error, std::string context) {
+  std::unexpected<Error> reworded(error);
+  reworded.error().context = std::move(context);
   return reworded;
 }
 
-tl::unexpected<Error> redirect(std::string address) {
+std::unexpected<Error> redirect(std::string address) {
   Error error(Errc::elsewhere, "the node at " + address + " serves this request");
   error.details_ = Error::Details{.address = std::move(address), .remedy = {}};
-  return tl::unexpected<Error>(std::move(error));
+  return std::unexpected<Error>(std::move(error));
 }
 
 const char* name_of(Errc code) {

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 
 #include "base/core/rare.h"
@@ -60,8 +60,8 @@ class Error {
   std::string context;      // One line for a human: the value, the place and the rule.
 
  private:
-  friend tl::unexpected<Error> fail(Errc code, std::string problem, std::string remedy);
-  friend tl::unexpected<Error> redirect(std::string address);
+  friend std::unexpected<Error> fail(Errc code, std::string problem, std::string remedy);
+  friend std::unexpected<Error> redirect(std::string address);
 
   struct Details {
     std::string address;
@@ -73,18 +73,18 @@ class Error {
 
 /// A value, or the reason there is none.
 template <class T>
-using Result = tl::expected<T, Error>;
+using Result = std::expected<T, Error>;
 
-tl::unexpected<Error> fail(Errc code, std::string context, Cause cause = Cause::unspecified);
+std::unexpected<Error> fail(Errc code, std::string context, Cause cause = Cause::unspecified);
 
 /// The context is "problem; remedy". Use it where a caller shows or replaces the remedy.
-tl::unexpected<Error> fail(Errc code, std::string problem, std::string remedy);
+std::unexpected<Error> fail(Errc code, std::string problem, std::string remedy);
 
 /// Rewords an error and keeps its typed members.
-tl::unexpected<Error> fail(const Error& error, std::string context);
+std::unexpected<Error> fail(const Error& error, std::string context);
 
 /// An `elsewhere` error with the address of the node that serves the request.
-tl::unexpected<Error> redirect(std::string address);
+std::unexpected<Error> redirect(std::string address);
 
 const char* name_of(Errc code);
 
@@ -92,9 +92,9 @@ const char* name_of(Errc code);
 
 #define CLOUDULER_JOIN_(a, b) a##b
 #define CLOUDULER_JOIN(a, b) CLOUDULER_JOIN_(a, b)
-#define CLOUDULER_TRY_(slot, target, expression, leave)                      \
-  auto slot = (expression);                                                  \
-  if (!slot) leave ::tl::unexpected<::core::Error>(std::move(slot).error()); \
+#define CLOUDULER_TRY_(slot, target, expression, leave)                       \
+  auto slot = (expression);                                                   \
+  if (!slot) leave ::std::unexpected<::core::Error>(std::move(slot).error()); \
   target = std::move(*slot)
 
 /// `TRY(auto x, f());` binds the value of a Result or returns its error. A statement, not an
@@ -106,7 +106,7 @@ const char* name_of(Errc code);
 
 #define CLOUDULER_TRY_VOID_(slot, expression, leave) \
   if (auto slot = (expression); !slot)               \
-  leave ::tl::unexpected<::core::Error>(std::move(slot).error())
+  leave ::std::unexpected<::core::Error>(std::move(slot).error())
 
 /// The same for a Result<void>.
 #define TRY_VOID(...) \

@@ -69,7 +69,7 @@ template <cmdlog::Machine M>
 Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::propose_all(
     std::vector<Command> commands) {
   if (commands.empty()) co_return Outcomes();
-  if (broken_) co_return tl::unexpected(*broken_);
+  if (broken_) co_return std::unexpected(*broken_);
   if (is_stopped_) {
     co_return core::fail(Errc::unavailable, "this node has stopped writing to the command log");
   }
@@ -121,7 +121,7 @@ Task<core::Result<void>> LogProposer<M>::run_appends() {
     }
   }
   fail_queue(*broken_);
-  co_return tl::unexpected(*broken_);
+  co_return std::unexpected(*broken_);
 }
 
 template <cmdlog::Machine M>
@@ -165,7 +165,7 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::append_and
   if (first) co_return co_await outcomes_at(*first, batch);
   if (first.error().code == Errc::unknown) co_return co_await look_for(batch);
   if (first.error().code == Errc::corrupt) broken_ = first.error();
-  co_return tl::unexpected(first.error());
+  co_return std::unexpected(first.error());
 }
 
 template <cmdlog::Machine M>
@@ -189,7 +189,7 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::outcomes_a
   const core::Index before{core::raw(first) - 1};
   const auto reached = co_await catch_up_to(before);
   if (!reached) {
-    if (broken_) co_return tl::unexpected(*broken_);
+    if (broken_) co_return std::unexpected(*broken_);
     co_return core::fail(
         Errc::unknown,
         "the command was appended to the command log, but its result could not be read: " +
@@ -258,7 +258,7 @@ Task<core::Result<typename LogProposer<M>::Outcomes>> LogProposer<M>::look_for(
   for (int tries = 0;; ++tries) {
     const auto reached = co_await catch_up();
     if (reached) break;
-    if (broken_) co_return tl::unexpected(*broken_);
+    if (broken_) co_return std::unexpected(*broken_);
     if (timers_.now() >= deadline) {
       co_return core::fail(Errc::unknown,
                            "cannot determine whether the command reached the command log: " +
@@ -291,7 +291,7 @@ void LogProposer<M>::answer(const Groups& batch, const core::Result<Outcomes>& r
       position += group->commands.size();
       group->result = Outcomes(first, first + static_cast<std::ptrdiff_t>(group->commands.size()));
     } else {
-      group->result = tl::unexpected(result.error());
+      group->result = std::unexpected(result.error());
     }
     group->done.notify_all();
   }
@@ -302,7 +302,7 @@ void LogProposer<M>::fail_queue(const core::Error& error) {
   const Groups all(queue_.begin(), queue_.end());
   queue_.clear();
   queued_ = 0;
-  answer(all, tl::unexpected(error));
+  answer(all, std::unexpected(error));
 }
 
 // ---- following -------------------------------------------------------------------------------
@@ -312,12 +312,12 @@ Task<core::Result<void>> LogProposer<M>::run_tail() {
   for (int tries = 0;;) {
     const core::Index after = replica_.applied();
     const auto woken = co_await log_.wait(after);
-    if (broken_) co_return tl::unexpected(*broken_);
+    if (broken_) co_return std::unexpected(*broken_);
     if (woken && replica_.applied() > after) continue;  // It was our own batch.
     const auto reached = co_await catch_up();
     if (broken_) {
       queue_filled_.notify_all();
-      co_return tl::unexpected(*broken_);
+      co_return std::unexpected(*broken_);
     }
     tries = woken && reached ? 0 : tries + 1;
     if (tries > 0) co_await back_off(tries - 1);
@@ -339,7 +339,7 @@ Task<core::Result<void>> LogProposer<M>::catch_up_to(core::Index wanted) {
   for (int tries = 0; replica_.applied() < wanted;) {
     const auto entries = co_await read_once();
     if (entries) continue;
-    if (broken_ || timers_.now() >= deadline) co_return tl::unexpected(entries.error());
+    if (broken_ || timers_.now() >= deadline) co_return std::unexpected(entries.error());
     co_await back_off(tries++);
   }
   co_return core::Result<void>();
@@ -352,7 +352,7 @@ Task<core::Result<std::size_t>> LogProposer<M>::read_once() {
   auto entries = co_await log_.read(replica_.applied(), options_.read_limit);
   if (!entries) {
     if (entries.error().code == Errc::corrupt) broken_ = entries.error();
-    if (entries.error().code != Errc::not_found) co_return tl::unexpected(entries.error());
+    if (entries.error().code != Errc::not_found) co_return std::unexpected(entries.error());
     // Too far behind: what follows was truncated.
     CO_TRY_VOID(co_await install_snapshot());
     co_return std::size_t{1};
@@ -374,7 +374,7 @@ Task<core::Result<std::size_t>> LogProposer<M>::read_once() {
 
 template <cmdlog::Machine M>
 core::Result<void> LogProposer<M>::apply_entries(const std::vector<ports::LogEntry>& entries) {
-  if (broken_) return tl::unexpected(*broken_);
+  if (broken_) return std::unexpected(*broken_);
   std::uint64_t applied = 0;
   std::uint64_t bytes = 0;
   for (const ports::LogEntry& entry : entries) {
@@ -397,7 +397,7 @@ core::Result<void> LogProposer<M>::apply_entries(const std::vector<ports::LogEnt
   }
   publish();
   note_applied(applied, bytes);
-  if (broken_) return tl::unexpected(*broken_);
+  if (broken_) return std::unexpected(*broken_);
   return {};
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 
 namespace http {
@@ -14,10 +14,10 @@ struct Refusal {
 };
 
 template <class T>
-using Parsed = tl::expected<T, Refusal>;
+using Parsed = std::expected<T, Refusal>;
 
-inline tl::unexpected<Refusal> refuse(unsigned status, std::string text) {
-  return tl::unexpected<Refusal>(Refusal{status, std::move(text)});
+inline std::unexpected<Refusal> refuse(unsigned status, std::string text) {
+  return std::unexpected<Refusal>(Refusal{status, std::move(text)});
 }
 
 }  // namespace http

@@ -99,7 +99,7 @@ class SchemaParser {
     return until(" \n{}|,:?'");
   }
 
-  tl::unexpected<core::Error> expected(std::string_view what) const {
+  std::unexpected<core::Error> expected(std::string_view what) const {
     return core::fail(core::Errc::invalid,
                       fmt::format("invalid schema \"{}\": expected {} at position {}", text_, what,
                                   text_.size() - rest_.size()));

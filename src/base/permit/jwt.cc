@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 12> kJwtAlgorithms{"RS256", "RS384", "RS5
 /// An issuer that sets `nbf` to its current time can be slightly ahead of the node.
 constexpr core::WallMs kNotBeforeSkewMs = 5'000;
 
-tl::unexpected<core::Error> bad_claim(std::string_view name, std::string_view rule) {
+std::unexpected<core::Error> bad_claim(std::string_view name, std::string_view rule) {
   return core::fail(core::Errc::invalid, fmt::format("the JWT's '{}' {}", name, rule));
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kSalt = 16;
 
-tl::unexpected<core::Error> refuse(const char* why) {
+std::unexpected<core::Error> refuse(const char* why) {
   return core::fail(core::Errc::invalid, why);
 }
 

@@ -21,7 +21,7 @@ constexpr std::size_t original_fields() {
 
 template <class Reply>
 core::Result<std::string> encode_reply(const core::Result<Reply>& reply) {
-  if (!reply) return tl::unexpected(reply.error());
+  if (!reply) return std::unexpected(reply.error());
   if constexpr (std::is_void_v<Reply>) {
     return std::string();
   } else {
@@ -33,7 +33,7 @@ core::Result<std::string> encode_reply(const core::Result<Reply>& reply) {
 /// its original fields, because that field's default could mean success.
 template <class Reply>
 core::Result<Reply> decode_reply(const core::Result<std::string>& bytes) {
-  if (!bytes) return tl::unexpected(bytes.error());
+  if (!bytes) return std::unexpected(bytes.error());
   if constexpr (std::is_void_v<Reply>) {
     if (bytes->empty()) return {};
     return core::fail(core::Errc::corrupt, "malformed reply: it should be empty");

@@ -6,7 +6,7 @@ namespace ports {
 
 namespace asio = boost::asio;
 
-/// A coroutine of the logic thread that gives a T. See CONTRIBUTING.md for the g++ 12 traps.
+/// A coroutine of the logic thread that gives a T. CONTRIBUTING.md has the rules for them.
 template <class T>
 using Task = asio::awaitable<T>;
 

@@ -146,7 +146,7 @@ Task<Result<void>> await_stopped(AdminClient& client, InstanceWait wait) {
     if (stack && stack->details.runs.leaving.empty()) co_return Result<void>();
     const bool is_late = Clock::now() >= wait.deadline;
     if (!stack && (is_late || stack.error().code != Errc::unavailable)) {
-      co_return tl::unexpected(stack.error());
+      co_return std::unexpected(stack.error());
     }
     if (is_late) {
       std::string text = wait.timeout_message;

@@ -140,7 +140,7 @@ ports::Task<int> remove_bridges(ports::asio::any_io_executor executor, std::stri
 core::Result<std::string> find_docker_socket(const Flags& flags) {
   const auto config = read_node_config(find_config(flags));
   if (config) return config->docker_socket;
-  if (flags.is_typed("config")) return tl::unexpected(config.error());
+  if (flags.is_typed("config")) return std::unexpected(config.error());
   return NodeConfig().docker_socket;
 }
 

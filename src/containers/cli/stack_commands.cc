@@ -229,7 +229,7 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOp
     if (!deployed) deployed = read_deployed_stack(deploying.wish.nodes, deploying.name);
     if (*deployed) return &**deployed;
     if (deployed->error().code == core::Errc::not_found) return nullptr;
-    return tl::unexpected(deployed->error());
+    return std::unexpected(deployed->error());
   };
   std::optional<core::Result<bool>> may_stream;
   options.may_stream = [&] {
@@ -237,9 +237,9 @@ core::Result<DeployWish> deploy_wish(const Invocation& invocation, const AdminOp
     return may_stream->value_or(false);
   };
   TRY(const ComposeProject project, load_compose_project(std::move(options), deploying.name));
-  if (may_stream && !*may_stream) return tl::unexpected(may_stream->error());
+  if (may_stream && !*may_stream) return std::unexpected(may_stream->error());
   if (deployed && !*deployed && deployed->error().code != core::Errc::not_found) {
-    return tl::unexpected(deployed->error());  // The parser would report it as an invalid file.
+    return std::unexpected(deployed->error());  // The parser would report it as an invalid file.
   }
   say(project.notice);
   TRY(deploying.body, read_stack(project, deploying.told));

@@ -61,7 +61,7 @@ AdminTask show_events(AdminCall& call) {
     co_await pause_for(kEventPollInterval);
     target = fmt::format("/v1/events?after={}&limit={}", last, kMaxListedEvents);
     const auto next = co_await call.client.get<api::EventList>(target);
-    if (!next && next.error().status / 100 == 4) co_return tl::unexpected(next.error());
+    if (!next && next.error().status / 100 == 4) co_return std::unexpected(next.error());
     if (!next) call.progress(next.error().context + "; retrying");
     page = next.value_or(Reply<api::EventList>());
   }

@@ -137,7 +137,7 @@ Task<void> Leader::probe(LeadPtr lead, core::NodeId node, core::Time patience) {
     answer = options_.probe();
   } else {
     const auto text = co_await ports_.peers.ask(node, PeerTopic::probe, std::string(), patience);
-    answer = text ? core::decoded<ProbeAnswer>(*text) : tl::unexpected(text.error());
+    answer = text ? core::decoded<ProbeAnswer>(*text) : std::unexpected(text.error());
   }
   if (answer) {
     lead->tracker.on_answer(node, sent, *answer);

@@ -35,7 +35,7 @@ class NodeRequests {
     handlers_[Request::kCall.kind][Request::kCall.number] = [handler](core::NodeId from,
                                                                       const std::string& body) {
       auto request = decode_request<Request>(body);
-      if (!request) return respond(tl::unexpected(request.error()));
+      if (!request) return respond(std::unexpected(request.error()));
       auto reply = handler(from, std::move(*request));
       if constexpr (requires { Request::kHasRawReply; }) {
         return reply;

@@ -73,7 +73,7 @@ ports::Task<int> check_bucket(std::string url, Findings& findings) {
 ports::Task<int> check_pool(std::string url, Findings& findings) {
   adapters::AsioTimers timers;
   const auto pool = open_objects(url, timers);
-  core::Result<void> probed = pool.map([](const auto&) {});
+  core::Result<void> probed = pool.transform([](const auto&) {});
   if (pool) {
     const auto wals = shared_wals_in(**pool, timers, core::Random(system_random_number()), url);
     probed = co_await wals->probe();
@@ -124,7 +124,7 @@ class StoreChecks {
 Findings check_stream_node(const ServeOptions& options) {
   const std::size_t limit = raise_descriptor_limit();
   const auto connections =
-      plan_descriptors(limit, network_threads(options)).map([](const DescriptorPlan& plan) {
+      plan_descriptors(limit, network_threads(options)).transform([](const DescriptorPlan& plan) {
         return plan.streams;
       });
   Findings findings{

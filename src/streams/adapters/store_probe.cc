@@ -34,7 +34,7 @@ bool is_passing(const core::Error& error) {
   return error.code == Errc::unavailable || error.code == Errc::unknown;
 }
 
-tl::unexpected<core::Error> unfit(std::string_view name, std::string_view what) {
+std::unexpected<core::Error> unfit(std::string_view name, std::string_view what) {
   return fail(Errc::invalid, fmt::format("the object store {}", what),
               fmt::format("use another store, because this one cannot safely store data objects or "
                           "write-ahead logs (test object: {})",
@@ -47,7 +47,7 @@ ports::Task<core::Result<std::size_t>> race(ports::ObjectStore& store, std::stri
   const std::vector<Outcome> raced =
       co_await ports::side_by_side<Outcome>(kContents.size(), kContents.size(), one);
   for (const Outcome& outcome : raced) {
-    if (!is_clear(outcome)) co_return tl::unexpected<core::Error>(outcome.error());
+    if (!is_clear(outcome)) co_return std::unexpected<core::Error>(outcome.error());
   }
   if (raced[0] && raced[1]) {
     co_return unfit(name, "accepted two concurrent conditional writes of the same object");
@@ -66,7 +66,7 @@ ports::Task<Outcome> check_once(ports::ObjectStore& store, std::string name) {
                     "overwrote an existing object despite a conditional write (If-None-Match)");
   if (again.error().code != Errc::conflict) co_return again;
   const auto there = co_await store.get_range(name, 0, kMore);
-  if (!there && is_passing(there.error())) co_return tl::unexpected<core::Error>(there.error());
+  if (!there && is_passing(there.error())) co_return std::unexpected<core::Error>(there.error());
   if (!there || there->view() != kContents[winner]) {
     co_return unfit(name, "did not return an object that was just written");
   }

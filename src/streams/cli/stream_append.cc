@@ -96,7 +96,7 @@ class Appender {
       const bool passing =
           error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
       if (!passing || wish_.producer.empty() || Clock::now() >= give_up_at) {
-        co_return tl::unexpected<core::Error>(std::move(error));
+        co_return std::unexpected<core::Error>(std::move(error));
       }
       co_await pause_for(backoff_.next());
     }
@@ -150,12 +150,12 @@ class Appender {
       const bool passing =
           error.code == core::Errc::unavailable || error.code == core::Errc::unknown;
       if (!passing || Clock::now() >= give_up_at) {
-        co_return tl::unexpected<core::Error>(std::move(error));
+        co_return std::unexpected<core::Error>(std::move(error));
       }
       if (!not_done && !repeatable) {
         error.context +=
             "; the append may or may not have been written (use --producer to make retries safe)";
-        co_return tl::unexpected<core::Error>(std::move(error));
+        co_return std::unexpected<core::Error>(std::move(error));
       }
       co_await pause_for(backoff_.next());
     }

@@ -37,7 +37,7 @@ ports::Task<core::Result<ReadChunk>> StreamReader::next_answer() {
   target += "offset=" + escaped(offset_);
   CO_TRY(auto answer, co_await client_.call(core::HttpMethod::get, std::move(target)));
   if (answer.status != 200 && answer.status != 204) {
-    co_return tl::unexpected<core::Error>(error_of(answer));
+    co_return std::unexpected<core::Error>(error_of(answer));
   }
   ReadChunk chunk;
   chunk.start = offset_;
@@ -65,7 +65,7 @@ ports::Task<core::Result<void>> StreamReader::open_events() {
       if (piece.empty()) break;
       answer.body += piece;
     }
-    co_return tl::unexpected<core::Error>(error_of(answer));
+    co_return std::unexpected<core::Error>(error_of(answer));
   }
   base64_ = core::equal_without_case(field_of(answer, "stream-sse-data-encoding"), "base64");
   parser_ = {};
@@ -123,7 +123,7 @@ ports::Task<core::Result<ReadChunk>> StreamReader::next_events() {
     }
     auto piece = co_await client_.read_some();
     if (!piece || piece->empty()) open_ = false;
-    if (!piece) co_return tl::unexpected<core::Error>(piece.error());
+    if (!piece) co_return std::unexpected<core::Error>(piece.error());
     if (piece->empty()) {
       chunk.pieces.clear();  // Without an offset after them they will come again.
       chunk.next = offset_;

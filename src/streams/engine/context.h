@@ -159,20 +159,21 @@ struct EngineContext {
 
 /// The view says that an object is there and the store has none: what was in it is lost, and its
 /// readers are told which one.
-inline tl::unexpected<core::Error> missing_object(const EngineContext& context, core::ObjectId id) {
+inline std::unexpected<core::Error> missing_object(const EngineContext& context,
+                                                   core::ObjectId id) {
   const auto object = context.data_object(id);
   return core::fail(core::Errc::corrupt,
                     "object " + (object ? name_of(*object) : std::to_string(raw(id))) +
                         " is missing from the object store; restore it from a backup");
 }
 
-inline tl::unexpected<core::Error> shutting_down() {
+inline std::unexpected<core::Error> shutting_down() {
   return core::fail(core::Errc::unavailable, "this node is shutting down");
 }
 
 /// The error for a command that the command log rejected: "could not ACTION: REASON".
-inline tl::unexpected<core::Error> command_rejected(core::Errc code, const char* action,
-                                                    cmdlog::Verdict verdict) {
+inline std::unexpected<core::Error> command_rejected(core::Errc code, const char* action,
+                                                     cmdlog::Verdict verdict) {
   return core::fail(code,
                     std::string("could not ") + action + ": " + stream::rejection_text(verdict));
 }

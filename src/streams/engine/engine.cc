@@ -182,7 +182,7 @@ ports::Task<core::Result<stream::ReadReply>> Engine::read(stream::ReadRequest re
 ports::Task<core::Result<stream::ReadReply>> Engine::read_since(stream::ReadRequest request) {
   const auto known = co_await facts(request.name);
   if (!known && known.error().code != core::Errc::not_found)
-    co_return tl::unexpected(known.error());
+    co_return std::unexpected(known.error());
   const auto time = static_cast<core::WallMs>(request.offset);
   request.from = stream::ReadStart::now;  // If the stream is gone, the read reports that.
   if (known && !known->deleted) {

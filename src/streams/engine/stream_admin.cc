@@ -15,7 +15,7 @@ const char kBytes[] = "application/octet-stream";
 constexpr int kTries = 5;  // Another node may take streams back meanwhile.
 
 /// The command was rejected because this node is fenced or the stream has a new owner.
-tl::unexpected<core::Error> refused(const char* what, cmdlog::Verdict verdict) {
+std::unexpected<core::Error> refused(const char* what, cmdlog::Verdict verdict) {
   const bool is_over = verdict == cmdlog::Verdict::not_live;
   return core::fail(
       is_over ? core::Errc::fenced : core::Errc::unavailable,
@@ -132,7 +132,7 @@ ports::Task<core::Result<DeleteStatus>> StreamAdmin::remove(std::string name) {
     if (outcome.error().code == core::Errc::unknown) {
       context_.in_doubt.emplace(id, doubt_of(*view, id, false));
     }
-    co_return tl::unexpected<core::Error>(outcome.error());
+    co_return std::unexpected<core::Error>(outcome.error());
   }
   if (outcome->verdict == cmdlog::Verdict::not_found) co_return DeleteStatus::not_found;
   if (!outcome->holds()) co_return refused("deleted", outcome->verdict);
@@ -176,7 +176,7 @@ ports::Task<core::Result<void>> StreamAdmin::gather(std::vector<std::string> nam
     // Only the owner reports corruption, and a deleted stream needs no transfer.
     const bool is_settled = facts || facts.error().code == core::Errc::corrupt ||
                             facts.error().code == core::Errc::not_found;
-    if (!is_settled) co_return tl::unexpected<core::Error>(facts.error());
+    if (!is_settled) co_return std::unexpected<core::Error>(facts.error());
   }
   co_return core::Result<void>{};
 }
@@ -203,7 +203,7 @@ ports::Task<core::Result<void>> StreamAdmin::remove_streams(std::vector<std::str
       if (outcomes.error().code == core::Errc::unknown) {
         for (const core::StreamId id : ids) context_.in_doubt.emplace(id, Doubt{before});
       }
-      co_return tl::unexpected<core::Error>(outcomes.error());
+      co_return std::unexpected<core::Error>(outcomes.error());
     }
     for (const core::StreamId id : ids) forget_stream(context_, *before, id);
     for (const cmdlog::Outcome& outcome : *outcomes) {

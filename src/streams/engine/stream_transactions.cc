@@ -121,7 +121,7 @@ ports::Task<core::Result<core::Offset>> StreamTransactions::decided_end(std::str
     const core::StreamId id = found->id;
     if (!stream::is_in_transaction(*found->view, id)) co_return stream_facts(context_, *found).tail;
     const auto ready = co_await opener_.writable(id);
-    if (!ready) co_return tl::unexpected<core::Error>(ready.error());
+    if (!ready) co_return std::unexpected<core::Error>(ready.error());
     const stream::ViewPtr view = context_.view();
     const stream::StreamRow* row = view->find(id);
     if (row == nullptr) continue;

@@ -97,10 +97,10 @@ core::Result<std::pair<Journal, ports::LogSnapshot>> stage(const Options& option
   if (snapshot.error().code == Errc::full) {
     snapshot.error().context += fmt::format(" (the conversion needs {} MiB)", mebibytes);
   }
-  return tl::unexpected(std::move(snapshot).error());
+  return std::unexpected(std::move(snapshot).error());
 }
 
-tl::unexpected<core::Error> refusal(const Stores& stores, const core::Error& error) {
+std::unexpected<core::Error> refusal(const Stores& stores, const core::Error& error) {
   const char* remedy = error.code != Errc::corrupt
                            ? ""
                            : " Restore the file from a backup, or start the previous release and "

@@ -10,7 +10,7 @@
 
 namespace format1 {
 
-tl::unexpected<core::Error> corrupt_file(const std::string& path, std::string_view problem) {
+std::unexpected<core::Error> corrupt_file(const std::string& path, std::string_view problem) {
   return core::fail(core::Errc::corrupt, fmt::format("{} is corrupt: {}", path, problem));
 }
 
@@ -23,7 +23,7 @@ core::Result<InputFile> InputFile::open(std::string path) {
   }
   struct stat status {};
   if (!input.file_ || ::fstat(input.file_.fd(), &status) != 0) {
-    return tl::unexpected(adapters::disk_error("cannot open", input.path_, errno));
+    return std::unexpected(adapters::disk_error("cannot open", input.path_, errno));
   }
   input.size_ = static_cast<std::uint64_t>(status.st_size);
   return input;
@@ -34,7 +34,7 @@ core::Result<std::string> InputFile::read(std::uint64_t position, std::uint64_t 
   std::string bytes(std::min(length, size_ - position), '\0');
   std::size_t got = 0;
   const int error = adapters::read_at(file_.fd(), bytes.data(), bytes.size(), position, got);
-  if (error != 0) return tl::unexpected(adapters::disk_error("cannot read", path_, error));
+  if (error != 0) return std::unexpected(adapters::disk_error("cannot read", path_, error));
   bytes.resize(got);
   return bytes;
 }

@@ -10,7 +10,7 @@
 namespace format1 {
 
 /// The error for a file whose content is not what was written.
-tl::unexpected<core::Error> corrupt_file(const std::string& path, std::string_view problem);
+std::unexpected<core::Error> corrupt_file(const std::string& path, std::string_view problem);
 
 /// A file that is open for reading by position.
 class InputFile {

@@ -45,7 +45,7 @@ core::Result<void> sync_if_present(const std::string& directory) {
 core::Result<void> delete_tree(const std::string& path) {
   std::error_code error;
   files::remove_all(path, error);
-  if (error) return tl::unexpected(adapters::disk_error("cannot delete", path, error.value()));
+  if (error) return std::unexpected(adapters::disk_error("cannot delete", path, error.value()));
   return sync_if_present(parent_of(path));
 }
 

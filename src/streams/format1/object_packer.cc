@@ -79,7 +79,7 @@ core::Result<void> write_object(const std::string& objects, const std::string& n
   const std::filesystem::path path(objects + "/" + name);
   const std::string directory = path.parent_path();
   if (const int error = adapters::make_directories(directory); error != 0) {
-    return tl::unexpected(adapters::disk_error("cannot create directory", directory, error));
+    return std::unexpected(adapters::disk_error("cannot create directory", directory, error));
   }
   return adapters::replace_file(directory, path.filename(), bytes);
 }

@@ -16,7 +16,7 @@ namespace {
 
 using Tails = std::map<core::StreamId, Tail>;
 
-tl::unexpected<core::Error> ahead_of_log(const Stores& stores, const std::string& path) {
+std::unexpected<core::Error> ahead_of_log(const Stores& stores, const std::string& path) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("{} is newer than the command log {}, which is an outdated copy or "
                                 "belongs to another node",

@@ -47,7 +47,7 @@ class RecordCopy {
       if (error.code == core::Errc::corrupt) {
         error.context += fmt::format(" (records of stream {})", old_.state.find(affected)->name);
       }
-      return tl::unexpected(std::move(error));
+      return std::unexpected(std::move(error));
     };
     const auto object = OldObject::open(options_.stores.objects, id);
     if (!object) return naming_stream(object.error(), extents.front().stream);

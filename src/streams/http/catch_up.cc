@@ -52,7 +52,7 @@ ports::Task<core::Result<Piece>> read_on(ServeThread& thread, ports::HttpExchang
   request.busy_bytes = kBusyPiece;
   ports::MemoryHold memory(exchange.memory());
   auto reply = co_await thread.read_for(exchange, std::move(request), memory, patience);
-  if (!reply) co_return tl::unexpected(reply.error());
+  if (!reply) co_return std::unexpected(reply.error());
   // Another stream of that name, or one that was cut short meanwhile, is not what was promised.
   if (reply->status != stream::ReadStatus::ok || reply->facts.id != reading.id) {
     co_return core::fail(core::Errc::conflict,

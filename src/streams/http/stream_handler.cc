@@ -28,19 +28,19 @@ constexpr std::string_view kStreamMethods = "GET, HEAD, PUT, POST, DELETE, OPTIO
 
 /// Returns the stored name of the request's stream, which is empty for a listing, or the refusal of
 /// a request with a wrong path or method.
-tl::expected<std::string, core::HttpResponse> name_in(const ServeThread& thread, HttpMethod method,
-                                                      const http::Target& target) {
+std::expected<std::string, core::HttpResponse> name_in(const ServeThread& thread, HttpMethod method,
+                                                       const http::Target& target) {
   if (method == HttpMethod::options) return {};
   if (thread.options.roots.is_root(target.path)) {
     if (method == HttpMethod::get) return {};
-    return tl::unexpected(durable::answer_method("GET, OPTIONS"));
+    return std::unexpected(durable::answer_method("GET, OPTIONS"));
   }
   auto name = thread.options.roots.parse_stream_name(target.path);
-  if (!name) return tl::unexpected(durable::answer_refusal(name.error()));
+  if (!name) return std::unexpected(durable::answer_refusal(name.error()));
   name = durable::stored_name(std::move(*name));
-  if (durable::is_reserved(*name)) return tl::unexpected(answer_reserved());
+  if (durable::is_reserved(*name)) return std::unexpected(answer_reserved());
   if (method == HttpMethod::other) {
-    return tl::unexpected(durable::answer_method(kStreamMethods));
+    return std::unexpected(durable::answer_method(kStreamMethods));
   }
   return std::move(*name);
 }

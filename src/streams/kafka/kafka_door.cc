@@ -165,7 +165,8 @@ class KafkaDoor::Guest final : public ports::FrameHandler {
         said = talk_->hear(words, door_.book_, door_.clock_.wall_now());
       }
     }
-    if (said && talk_->holder()) said = accept(*talk_->holder()).map([&said] { return *said; });
+    if (said && talk_->holder())
+      said = accept(*talk_->holder()).transform([&said] { return *said; });
     if (said) co_return said;
     talk_.reset();
     door_.book_.refusals().wrong.fetch_add(1, std::memory_order_relaxed);

@@ -28,7 +28,7 @@ core::Result<void> check_and_repair(ProducedBatch& batch, std::size_t max_batch)
   auto newest = inspect_create_times(plain.bytes());
   if (!newest) {
     auto renumbered = stream::renumber_records(plain.bytes());
-    if (!renumbered) return tl::unexpected<core::Error>(std::move(newest).error());
+    if (!renumbered) return std::unexpected<core::Error>(std::move(newest).error());
     TRY(newest, inspect_create_times(*renumbered));
     if (renumbered->size() > max_batch) {
       return core::fail(core::Errc::limit,

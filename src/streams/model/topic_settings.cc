@@ -110,7 +110,7 @@ std::string joined(const Items& items) {
 /// The context of the error is the rule that the value breaks.
 using Canonical = core::Result<std::string>;
 
-tl::unexpected<core::Error> violates(std::string rule) {
+std::unexpected<core::Error> violates(std::string rule) {
   return core::fail(core::Errc::invalid, std::move(rule));
 }
 
@@ -177,7 +177,7 @@ Canonical canonical(const KnownSetting& known, std::string_view value) {
   return canonical_integer(known, value);
 }
 
-tl::unexpected<core::Error> unknown(std::string_view name) {
+std::unexpected<core::Error> unknown(std::string_view name) {
   return core::fail(core::Errc::invalid,
                     fmt::format("unknown or unsupported topic configuration '{}'",
                                 name.substr(0, kMaxSettingBytes)));

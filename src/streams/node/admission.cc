@@ -127,11 +127,12 @@ Task<core::Result<Admission::Admitted>> Admission::run() {
   const auto objects = co_await check(proposer_, store_, options_.fresh_objects, may_be_new);
   // What is in the write-ahead logs can be served without it.
   const bool is_away = !objects && objects.error().code == Errc::unavailable && !may_be_new;
-  if (!objects && !is_away) co_return tl::unexpected<core::Error>(objects.error());
+  if (!objects && !is_away) co_return std::unexpected<core::Error>(objects.error());
   if (may_be_new) co_await warn_of_other_clusters();
   CO_TRY(const core::WalPlace place, co_await claim_wals());
   if (place.kind == core::StoreKind::segment_wal) {
-    CO_TRY_VOID(nodes().cluster.require(stream::feature::kSegmentWal).map_error(with_wal_remedy));
+    CO_TRY_VOID(
+        nodes().cluster.require(stream::feature::kSegmentWal).transform_error(with_wal_remedy));
   }
   const std::uint64_t generation = proposer_.view()->archive.generation;
   if (ports::SharedWalStore* shared = ports::as_shared(wals_)) {
@@ -279,7 +280,7 @@ Task<core::Result<std::optional<std::uint64_t>>> Admission::checksum_at(core::In
   const core::Index before{raw(index) - 1};
   const auto entries = co_await log_.read(before, 1);
   if (!entries && entries.error().code == Errc::not_found) co_return Checksum();
-  if (!entries) co_return tl::unexpected<core::Error>(entries.error());
+  if (!entries) co_return std::unexpected<core::Error>(entries.error());
   co_return entries->empty() ? Checksum() : Checksum(entries->front().checksum);
 }
 

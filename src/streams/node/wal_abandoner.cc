@@ -104,7 +104,7 @@ ports::Task<core::Result<std::uint64_t>> abandon_wal(ports::CommandLog& log, por
   // The first to end cancels the other and waits for it, because both use the proposer.
   const auto ended = co_await ports::first_of(abandoner.run(), proposer.run());
   if (ended.index() == 0) co_return std::get<0>(ended);
-  co_return tl::unexpected(std::get<1>(ended).error());
+  co_return std::unexpected(std::get<1>(ended).error());
 }
 
 }  // namespace drivers

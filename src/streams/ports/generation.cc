@@ -18,7 +18,7 @@ Task<core::Result<void>> check_generation(ObjectStore& store, core::ClusterIdent
   // S3 needs a second request to explain why a HEAD found nothing.
   const auto marker = co_await store.get_range(name, 0, 1);
   if (!marker && marker.error().code == core::Errc::not_found) co_return core::Result<void>();
-  if (!marker) co_return tl::unexpected(marker.error());
+  if (!marker) co_return std::unexpected(marker.error());
   co_return core::fail(
       core::Errc::fenced,
       fmt::format("this node's command log is of generation {}, but `clouduler admin recover` has "

@@ -53,11 +53,11 @@ Task<core::Result<core::Marker>> claim_store(ObjectStore& store, StoreClaim clai
     core::Bytes content{core::encode_marker(made)};
     const auto first = co_await put(store, name, std::move(content));
     if (!first && first.error().code != core::Errc::conflict) {
-      co_return tl::unexpected<core::Error>(first.error());
+      co_return std::unexpected<core::Error>(first.error());
     }
     there = co_await store.get_range(name, 0, kLargestMarker);
   }
-  if (!there) co_return tl::unexpected<core::Error>(there.error());
+  if (!there) co_return std::unexpected<core::Error>(there.error());
   auto marker = core::decode_marker(there->view());
   if (!marker) {
     co_return core::fail(marker.error(),

@@ -30,7 +30,7 @@ Task<core::Result<void>> check_wal_length(WalStore& wals, cluster::LifeRow row,
   if (read_end >= row.wal_length) co_return core::Result<void>();
   CO_TRY(const std::uint64_t trimmed, co_await wals.trimmed_records(row.life));
   if (trimmed >= row.wal_length) co_return core::Result<void>();
-  co_return tl::unexpected(
+  co_return std::unexpected(
       truncated_wal(row.life, row.wal.url, std::max(read_end, trimmed), row.wal_length));
 }
 

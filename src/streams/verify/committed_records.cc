@@ -14,7 +14,7 @@ core::Result<std::vector<TopicRecord>> committed_records(const kafka::Fetched& f
   for (std::string_view rest = fetched.records; !rest.empty();) {
     const auto header = stream::peek_batch(rest);
     if (!header && rest.size() < fetched.records.size()) break;  // The last one may be cut.
-    if (!header) return tl::unexpected<core::Error>(header.error());
+    if (!header) return std::unexpected<core::Error>(header.error());
     const std::string_view batch = rest.substr(0, header->size);
     rest.remove_prefix(header->size);
     TRY_VOID(stream::check_batch(batch));

@@ -141,21 +141,6 @@ def test_a_second_mechanism_is_reported(code):
     assert ":1: use " in found
 
 
-@pytest.mark.parametrize(("body", "is_reported"), [
-    ("if (!co_await take(term)) co_return;", True),
-    ("member_ = 1; while (ready() &&\n co_await next()) {}", True),
-    ("for (;;) { switch (co_await next()) {} }", True),
-    ("for (int i = 0; i < 2; ++i) { int j = i; } if (co_await next()) {}", True),
-    ("const auto inner = []() -> Task<void> { if (co_await next()) {} };", True),
-    ("const bool taken = co_await take(term); if (!taken) co_return;", False),
-    ("std::vector<int> seen; for (;;) { if (co_await next()) break; }", False),
-    ("if (const auto done = co_await next(); !done) co_return;", False),
-    ("if (ready()) use(co_await next());", False)])
-def test_an_awaited_condition_needs_a_local_variable(body, is_reported):
-    code = f"const int kOther = 1;\nTask<void> lead(const int term) {{ {body} }}"
-    assert ("no local variable" in "".join(tidy.breaches_of_code(Path("src/streams/http/a.cc"), code))) == is_reported
-
-
 def test_the_flags_in_the_lint_cache_key_do_not_name_the_clone():
     assert [flag for flag in clang_tidy.compiler_flags() if str(ROOT) in flag] == []
 
@@ -201,15 +186,26 @@ async def install(records, root, show_progress):
 @pytest.mark.parametrize("package", ["known", "unknown"])
 def test_a_conda_install_fails_only_if_the_package_was_not_installed(tmp_path, package):
     (tmp_path / "rattler.py").write_text(RATTLER_THAT_CRASHES_AT_SHUTDOWN)
-    programs = tmp_path / ".venv" / "bin"
+    programs = tmp_path / "build/tools/rattler/bin"
     programs.mkdir(parents=True)
     (programs / "python").symlink_to(sys.executable)
-    (programs / "pip").symlink_to("/bin/true")
-    script = f'set -e; source "$0"; say() {{ :; }}; need_venv() {{ :; }}; need_conda {package} 1'
+    script = f'set -e; source "$0"; say() {{ :; }}; need_rattler() {{ :; }}; need_conda {package} 1'
     done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/packages.sh"], cwd=tmp_path, capture_output=True, text=True,
                           timeout=60, check=False)
     outcome = (done.returncode == 0, (tmp_path / "build" / "tools" / package).exists(), "cannot solve" in done.stderr)
     assert outcome == {"known": (True, True, False), "unknown": (False, False, True)}[package], done.stderr
+
+
+@pytest.mark.parametrize(("version", "is_kept"), [("4.4.0", True), ("4.10.1", True), ("5.0", True), ("3.25.1", False), ("", False)])
+def test_a_program_is_installed_only_if_the_systems_is_too_old(tmp_path, version, is_kept):
+    (tmp_path / "cmake").write_text(f"#!/bin/sh\necho cmake version {version}\n")
+    (tmp_path / "cmake").chmod(0o755)
+    script = f"""set -e; PATH={tmp_path}:$PATH; source "$0"
+        need_conda() {{ for name in cmake ctest; do install -D /bin/true "build/tools/$1/bin/$name"; done; }}
+        need_cmake; command -v cmake"""
+    done = subprocess.run(["bash", "-c", script, ROOT / "tools/dev/toolchain.sh"], cwd=tmp_path, capture_output=True, text=True,
+                          timeout=60, check=True)
+    assert Path(done.stdout.strip()) == tmp_path / ("cmake" if is_kept else "build/tools/bin/cmake")
 
 
 def run_with_test_steps(script, cwd):

@@ -142,7 +142,7 @@ TEST_F(FullDiskTest, WhatFreesSpaceStillFitsAndTheRestIsRefusedUntilThereIsSome)
   EXPECT_EQ(core::raw(table->last()), core::raw(before) + 2000);
 
   // The next process finds the reserve where the last one left it.
-  table = core::Result<LogTable>(tl::unexpect, core::Error{});
+  table = core::Result<LogTable>(std::unexpect, core::Error{});
   table = LogTable::open(path_);
   ASSERT_TRUE(table) << table.error().context;
   EXPECT_FALSE(table->append({payload}, ports::LogSpace::ordinary));
@@ -157,7 +157,7 @@ TEST_F(FullDiskTest, ADiskThatTurnedReadOnlyIsReadAndTakesLaterWhatMayWaitInMemo
   auto table = LogTable::open(path_);
   ASSERT_TRUE(table);
   ASSERT_TRUE(table->append({"a"}, LogSpace::ordinary));
-  table = core::Result<LogTable>(tl::unexpect, core::Error{});
+  table = core::Result<LogTable>(std::unexpect, core::Error{});
   remount("ro");
   table = LogTable::open(path_);
   ASSERT_TRUE(table) << table.error().context;
@@ -175,7 +175,7 @@ TEST_F(FullDiskTest, ADiskThatTurnedReadOnlyIsReadAndTakesLaterWhatMayWaitInMemo
   const auto entries = table->read(Index{0}, 10);
   for (const ports::LogEntry& entry : *entries) all += entry.payload;
   EXPECT_EQ(all, "abcde");
-  table = core::Result<LogTable>(tl::unexpect, core::Error{});
+  table = core::Result<LogTable>(std::unexpect, core::Error{});
   EXPECT_EQ(LogTable::open(path_)->last(), Index{5});
 }
 

@@ -120,7 +120,7 @@ stream::CreateStatus FakeStreamService::begin_fork(Stream& fork,
 
 ports::Task<core::Result<stream::CreateReply>> FakeStreamService::create(
     stream::CreateRequest request) {
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   stream::CreateReply reply;
   if (const StreamPtr had = find(request.name, request.at_ms)) {
     stream::StreamConfig wanted = request.config;
@@ -167,7 +167,7 @@ ports::Task<core::Result<stream::CreateReply>> FakeStreamService::create(
 
 ports::Task<core::Result<stream::AppendReply>> FakeStreamService::append(
     stream::AppendRequest request) {
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   stream::AppendReply missing;
   missing.status = stream::AppendStatus::not_found;
   const StreamPtr stream = find(request.name, request.at_ms);
@@ -199,7 +199,7 @@ ports::Task<core::Result<stream::AppendReply>> FakeStreamService::append(
 
 ports::Task<core::Result<stream::ReadReply>> FakeStreamService::read(stream::ReadRequest request) {
   if (++reads > fails_after) co_return core::fail(core::Errc::corrupt, "an object is lost");
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   stream::ReadReply reply;
   const StreamPtr stream = find(request.name, request.at_ms);
   if (!stream || stream->facts.deleted) {
@@ -234,14 +234,14 @@ ports::Task<core::Result<stream::ReadReply>> FakeStreamService::read(stream::Rea
 }
 
 ports::Task<core::Result<stream::StreamFacts>> FakeStreamService::facts(std::string name) {
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   const StreamPtr stream = find(name, clock_.wall_now());
   if (!stream) co_return core::fail(core::Errc::not_found, "the stream does not exist");
   co_return stream->facts;
 }
 
 ports::Task<core::Result<drivers::DeleteStatus>> FakeStreamService::remove(std::string name) {
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   const StreamPtr stream = find(name, clock_.wall_now());
   if (!stream) co_return drivers::DeleteStatus::not_found;
   if (stream->facts.deleted) co_return drivers::DeleteStatus::deleted;
@@ -251,7 +251,7 @@ ports::Task<core::Result<drivers::DeleteStatus>> FakeStreamService::remove(std::
 
 ports::Task<core::Result<drivers::TrimStatus>> FakeStreamService::trim(std::string name,
                                                                        core::Offset start) {
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   const StreamPtr stream = find(name, clock_.wall_now());
   if (!stream) co_return drivers::TrimStatus::not_found;
   if (stream->facts.deleted) co_return drivers::TrimStatus::deleted;
@@ -262,7 +262,7 @@ ports::Task<core::Result<drivers::TrimStatus>> FakeStreamService::trim(std::stri
 
 ports::Task<core::Result<std::vector<drivers::ListedStream>>> FakeStreamService::list(
     drivers::ListRequest request) {
-  if (failure) co_return tl::unexpected<core::Error>(*failure);
+  if (failure) co_return std::unexpected<core::Error>(*failure);
   std::vector<drivers::ListedStream> listed;
   for (const auto& [name, stream] : streams_) {
     if (listed.size() >= request.limit) break;

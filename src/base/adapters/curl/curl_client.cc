@@ -55,7 +55,7 @@ class CurlTransfer {
   }
 
   core::Result<CurlResponse> finish(CURLcode code) {
-    if (callback_error_) return tl::unexpected(*callback_error_);
+    if (callback_error_) return std::unexpected(*callback_error_);
     response_.status = static_cast<int>(info(CURLINFO_RESPONSE_CODE));
     response_.was_sent = info(CURLINFO_REQUEST_SIZE) > 0;
     if (code == CURLE_WRITE_ERROR) {

@@ -197,9 +197,9 @@ core::Error disk_error(std::string_view what, const std::string& path, int error
   }
 }
 
-tl::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path,
-                                         int error) {
-  return tl::unexpected(disk_error(what, path, error));
+std::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path,
+                                          int error) {
+  return std::unexpected(disk_error(what, path, error));
 }
 
 }  // namespace adapters

@@ -92,7 +92,7 @@ core::Result<std::vector<std::string>> list_directory(const std::string& path);
 core::Error disk_error(std::string_view what, const std::string& path, int error);
 
 /// disk_error(), ready to be returned as a Result.
-tl::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path,
-                                         int error = errno);
+std::unexpected<core::Error> disk_failure(std::string_view what, const std::string& path,
+                                          int error = errno);
 
 }  // namespace adapters

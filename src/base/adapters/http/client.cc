@@ -88,7 +88,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
         // What was sent on the connection that broke may have been acted on.
         const bool was_sent = was_usable && !is_read(call.method);
         if (!connected && was_sent) connected.error().code = core::Errc::unknown;
-        if (!connected) co_return tl::unexpected<core::Error>(connected.error());
+        if (!connected) co_return std::unexpected<core::Error>(connected.error());
       }
       auto answer = co_await exchange(call);
       if (answer) co_return answer;
@@ -143,7 +143,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       co_await socket_.async_wait(Socket::wait_write, kAwait);
     }
     if (sent == bytes.size()) co_return core::Result<void>();
-    co_return tl::unexpected<core::Error>(lost("the connection was closed"));
+    co_return std::unexpected<core::Error>(lost("the connection was closed"));
   }
 
   void shutdown_send() {
@@ -175,7 +175,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       if (errno != EAGAIN && errno != EINTR) break;
       CO_TRY_VOID(co_await wait(Socket::wait_read, options_.silence_timeout));
     }
-    co_return tl::unexpected<core::Error>(lost("the connection was closed"));
+    co_return std::unexpected<core::Error>(lost("the connection was closed"));
   }
 
   void close() {
@@ -349,13 +349,14 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     if (error || is_late || !socket_.is_open()) {
       const core::Error why = lost("the connection was closed");
       close();
-      co_return tl::unexpected<core::Error>(why);
+      co_return std::unexpected<core::Error>(why);
     }
     co_return core::Result<void>();
   }
 
   ports::Task<core::Result<void>> receive() {
-    if (!socket_.is_open()) co_return tl::unexpected<core::Error>(lost("the connection is closed"));
+    if (!socket_.is_open())
+      co_return std::unexpected<core::Error>(lost("the connection is closed"));
     CO_TRY_VOID(co_await wait(Socket::wait_read, options_.silence_timeout));
     std::vector<char>& bytes = scratch();
     const ssize_t n =
@@ -366,7 +367,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       const bool whole = n == 0 && parser_->take_end();
       close();
       if (whole) co_return core::Result<void>();
-      co_return tl::unexpected<core::Error>(lost("the server closed the connection"));
+      co_return std::unexpected<core::Error>(lost("the server closed the connection"));
     }
     answered_ = true;
     co_return parse(std::string_view(bytes.data(), static_cast<std::size_t>(n)));
@@ -382,7 +383,7 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     if (!parser_->failed()) return {};
     const std::string why = parser_->reason();
     close();
-    return tl::unexpected<core::Error>(lost(why.c_str()));
+    return std::unexpected<core::Error>(lost(why.c_str()));
   }
 
   asio::any_io_executor executor_;

@@ -20,7 +20,7 @@ constexpr std::size_t kMinRsaBits = 2048;  // RFC 7518 requires this.
 constexpr std::size_t kMaxRsaBits = 8192;  // Bounds the time to verify a forged signature.
 constexpr std::size_t kMaxJwksKeys = 32;   // A JWT without `kid` is checked against each.
 
-tl::unexpected<core::Error> unsupported_jwt_key() {
+std::unexpected<core::Error> unsupported_jwt_key() {
   return core::fail(core::Errc::invalid,
                     "unsupported key type; use RSA with 2048 to 8192 bits, EC on P-256, P-384 or "
                     "P-521, Ed25519 or Ed448");

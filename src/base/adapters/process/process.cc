@@ -32,7 +32,7 @@ constexpr std::uint64_t kMinProgressBytes = std::uint64_t{64} << 10;
 std::mutex abandoned_mutex;
 std::vector<pid_t> abandoned_children;
 
-tl::unexpected<core::Error> cannot_run(const std::string& program, int error) {
+std::unexpected<core::Error> cannot_run(const std::string& program, int error) {
   auto failure = core::fail(core::Errc::unavailable,
                             fmt::format("cannot run {}: {}", program, std::strerror(error)));
   failure.value().status = static_cast<std::int16_t>(error);
@@ -250,7 +250,7 @@ core::Result<ProgramResult> run_program(const std::vector<std::string>& command,
 core::Result<std::string> program_output(const std::vector<std::string>& command,
                                          const RunOptions& options) {
   TRY(ProgramResult result, run_program(command, options));
-  if (!result.succeeded()) return tl::unexpected(result.error());
+  if (!result.succeeded()) return std::unexpected(result.error());
   return std::move(result.output);
 }
 

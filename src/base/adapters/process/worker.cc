@@ -188,10 +188,10 @@ ports::Task<core::Result<std::string>> Worker::send(std::string request,
     }
     const bool is_in_time = co_await wait_for_signal(process->changed, timers_, deadline);
     if (is_in_time) continue;
-    if (timeout) co_return tl::unexpected(timeout->error);
+    if (timeout) co_return std::unexpected(timeout->error);
     co_return core::fail(core::Errc::unknown, "the call was cancelled");
   }
-  co_return tl::unexpected(*process->end_error);
+  co_return std::unexpected(*process->end_error);
 }
 
 void Worker::abandon(const std::string& reason) {

@@ -30,7 +30,7 @@ class HttpAdminChannel final : public ports::AdminChannel {
                                           std::move(headers), std::move(request.body));
     if (!response) client->close();
     idle_.push_back(std::move(client));  // Also after a failure, which selects its next node.
-    if (!response) co_return tl::unexpected(response.error());
+    if (!response) co_return std::unexpected(response.error());
     std::string checksum = field_of(*response, "Clouduler-Crc32c");
     co_return ports::AdminResponse{response->status, std::move(response->body),
                                    std::move(checksum)};

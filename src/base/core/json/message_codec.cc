@@ -221,13 +221,13 @@ class MessageReader {
     return fmt::format("{}{}", path_.empty() ? "" : ".", key.substr(0, kMaxQuotedBytes));
   }
 
-  tl::unexpected<Error> mismatch(const MessageType& type, const Json& json) const {
+  std::unexpected<Error> mismatch(const MessageType& type, const Json& json) const {
     if (json.is_string()) return mismatch(type, std::string("a string"));
     if (json.is_primitive()) return mismatch(type, json.dump());
     return mismatch(type, std::string(json.is_array() ? "a list" : "an object"));
   }
 
-  tl::unexpected<Error> mismatch(const MessageType& type, const std::string& found) const {
+  std::unexpected<Error> mismatch(const MessageType& type, const std::string& found) const {
     const std::string place = path_.empty() ? "the body" : fmt::format("'{}'", path_);
     return fail(Errc::invalid,
                 fmt::format("{} must be {}, not {}", place, expectation(type), found));

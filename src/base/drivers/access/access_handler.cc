@@ -113,7 +113,7 @@ ports::Task<std::optional<core::HttpResponse>> AccessHandler::turn_away(
     std::shared_ptr<const permit::Token>& token) {
   const bool awaits_key = error.code != core::Errc::invalid;
   if (!awaits_key) log_wrong_credential(credential, error);
-  core::Result<std::shared_ptr<const permit::Token>> retried = tl::unexpected(error);
+  core::Result<std::shared_ptr<const permit::Token>> retried = std::unexpected(error);
   for (int waits = 0; waits < kMaxKeyWaits; ++waits) {
     const core::Time until = clock_.now() + kPause;
     ports::HttpWake wake = ports::HttpWake::woken;

@@ -77,11 +77,11 @@ ports::Task<core::Result<std::string>> AdminClient::send(ports::AdminRequest req
   if (!response) {
     // A malformed response is no evidence of lost data.
     if (response.error().code == core::Errc::corrupt) response.error().code = core::Errc::unknown;
-    co_return tl::unexpected(response.error());
+    co_return std::unexpected(response.error());
   }
   has_reached_node_ = true;
   if (response->status != 200) {
-    co_return tl::unexpected(admin_error(api_, response->status, response->body));
+    co_return std::unexpected(admin_error(api_, response->status, response->body));
   }
   if (!response->checksum.empty() &&
       response->checksum != std::to_string(core::crc32c(response->body))) {
@@ -109,7 +109,7 @@ ports::Task<core::Result<ApiJson>> AdminClient::change(core::HttpMethod method, 
                        wrong_server_remedy(api_));
 }
 
-tl::unexpected<core::Error> AdminClient::unsupported(std::string problem) const {
+std::unexpected<core::Error> AdminClient::unsupported(std::string problem) const {
   return core::fail(core::Errc::conflict, std::move(problem), wrong_server_remedy(api_));
 }
 

@@ -73,7 +73,7 @@ class AdminClient {
                                             ApiJson body);
 
   /// The `conflict` error for a response which shows that the server does not have the route.
-  tl::unexpected<core::Error> unsupported(std::string problem) const;
+  std::unexpected<core::Error> unsupported(std::string problem) const;
 
   /// Whether a request has been passed to the channel.
   bool has_sent() const { return has_sent_; }

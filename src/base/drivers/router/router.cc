@@ -54,7 +54,7 @@ core::Result<JsonRequest> RouteCall::json_request() const {
   JsonRequest request{.method = http.method, .query = std::string(target.query)};
   for (std::size_t i = 0; i < match.parameters.size(); ++i) {
     auto decoded = core::percent_decode(match.parameters[i]);
-    if (!decoded) return tl::unexpected(bad_path_encoding(target.path));
+    if (!decoded) return std::unexpected(bad_path_encoding(target.path));
     request.parameters[i] = std::move(*decoded);
   }
   const bool is_omitted = http.body.empty() && table.api.allows_empty_body;

@@ -27,7 +27,7 @@ JsonResult response_json(const Response& response) {
 
 template <class Response>
 JsonResult response_json(const core::Result<Response>& response) {
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if constexpr (std::is_void_v<Response>) {
     return core::json_of(http::Done{});
   } else {
@@ -98,9 +98,9 @@ auto call_typed(Context& context, JsonRequest& request)
     auto message = read_body<Request>(std::move(request.body));
     if (message) return call(std::move(*message));
     if constexpr (std::is_same_v<decltype(call(Request{})), JsonTask>) {
-      return router_detail::completed(tl::unexpected(message.error()));
+      return router_detail::completed(std::unexpected(message.error()));
     } else {
-      return tl::unexpected(message.error());
+      return std::unexpected(message.error());
     }
   }
 }

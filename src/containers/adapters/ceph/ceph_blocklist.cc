@@ -136,7 +136,7 @@ core::Result<void> blocklist_client(const CephAccess& ceph, const std::string& c
       const auto removed = run({"osd", "blocklist", "rm", client}, read_at + kRemovalWindow);
       TRY_VOID(add(client));
       if (!removed && removed.error().code == core::Errc::invalid)
-        return tl::unexpected(removed.error());
+        return std::unexpected(removed.error());
     }
   }
 }

@@ -24,7 +24,7 @@ namespace {
 constexpr std::uint32_t kMaxStatusBytes = 1 << 20;
 constexpr std::chrono::seconds kAdminSocketTimeout{1};
 
-tl::unexpected<core::Error> no_kernel_identity(const std::string& source) {
+std::unexpected<core::Error> no_kernel_identity(const std::string& source) {
   return core::fail(core::Errc::not_found,
                     fmt::format("cannot read the kernel client's address from {}; it needs Linux "
                                 "5.12 or later and a readable debugfs, or set `ceph.client: fuse`",

@@ -73,7 +73,7 @@ core::Result<void> refuse_foreign(const std::vector<MountEntry>& mounts) {
   return {};
 }
 
-tl::unexpected<core::Error> mount_call_failure(const char* action, const std::string& path) {
+std::unexpected<core::Error> mount_call_failure(const char* action, const std::string& path) {
   const int error = errno;
   return core::fail(core::Errc::unavailable,
                     fmt::format("cannot {} {}: {}{}", action, path, std::strerror(error),
@@ -174,7 +174,8 @@ core::Result<void> await_mount(const CephOptions& options, CephMountRecord& reco
       }
       const auto status = client_status(record);
       if (status || !is_fuse) {
-        return status.map([&](const CephClientStatus& found) { record.client = found.address; });
+        return status.transform(
+            [&](const CephClientStatus& found) { record.client = found.address; });
       }
     }
     if (!has_exited) continue;

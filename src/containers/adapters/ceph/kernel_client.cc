@@ -32,7 +32,7 @@ core::Result<std::string> kernel_connection_mode(const CephOptions& options) {
   TRY(const ProgramResult local, run_program({"ceph-conf", "--conf", options.config, "--name", name,
                                               "--lookup", "ms_client_mode"},
                                              tool_options(kModeQueryTimeout)));
-  if (local.end != ProgramResult::End::exit) return tl::unexpected(local.error());
+  if (local.end != ProgramResult::End::exit) return std::unexpected(local.error());
   std::string modes = local.output;
   if (!local.succeeded()) {
     const auto central =

@@ -65,7 +65,7 @@ Task<Result<DockerAnswer>> DockerApi::ask_in(std::string prefix, HttpMethod meth
   const auto begun = co_await call.begin(method, prefix + target, std::move(body), limit);
   if (!begun) {
     if (begun.error().code == Errc::unavailable) version_.clear();  // The next one may be another.
-    co_return tl::unexpected(begun.error());
+    co_return std::unexpected(begun.error());
   }
   co_return co_await call.finish();
 }
@@ -75,20 +75,20 @@ Task<Result<void>> DockerApi::tell(HttpMethod method, std::string target, std::s
   CO_TRY(const DockerAnswer answer,
          co_await ask(method, std::move(target), std::move(body), limit));
   if (is_done(answer.status) || answer.status == also_fine) co_return Result<void>();
-  co_return tl::unexpected(error_of(answer));
+  co_return std::unexpected(error_of(answer));
 }
 
 Task<Result<std::string>> DockerApi::get(std::string target) {
   CO_TRY(DockerAnswer answer,
          co_await ask(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  if (answer.status != 200) co_return std::unexpected(error_of(answer));
   co_return std::move(answer.body);
 }
 
 Task<Result<bool>> DockerApi::exists(std::string target) {
   const auto body = co_await get(std::move(target));
   if (body || body.error().code == Errc::not_found) co_return body.has_value();
-  co_return tl::unexpected(body.error());
+  co_return std::unexpected(body.error());
 }
 
 }  // namespace adapters

@@ -123,7 +123,7 @@ Task<Result<void>> DockerEngine::wait(std::string label, std::string value) {
          co_await call.begin(HttpMethod::get, std::move(target), std::string(), ports::kLookLimit));
   if (status != 200) {
     CO_TRY(const DockerAnswer answer, co_await call.finish());
-    co_return tl::unexpected(error_of(answer));
+    co_return std::unexpected(error_of(answer));
   }
   std::string lines;
   // An event with many labels can be longer than one piece.
@@ -208,7 +208,7 @@ Task<Result<std::string>> DockerEngine::create_as_given(ports::ContainerConfig c
                                whole_seconds(ports::kChangeLimit)));
   }
   CO_TRY(const DockerAnswer answer, std::get<0>(std::move(first)));
-  if (answer.status != 201) co_return tl::unexpected(error_of(answer));
+  if (answer.status != 201) co_return std::unexpected(error_of(answer));
   std::string id = text_in(answer.body, "Id");
   for (const std::string& warning : create_warnings(answer.body)) {
     spdlog::warn("Docker created container {} with a warning: {}", config.name, warning);
@@ -223,7 +223,7 @@ Task<Result<std::string>> DockerEngine::create_as_given(ports::ContainerConfig c
     if (joined) continue;
     const auto removed = co_await discard(id);
     if (!removed) co_return fail(Errc::unknown, joined.error().context);
-    co_return tl::unexpected(joined.error());
+    co_return std::unexpected(joined.error());
   }
   co_return id;
 }
@@ -245,7 +245,7 @@ Task<Result<void>> DockerEngine::start(std::string id) {
   core::Error error = error_of(answer);
   // A program that is not there is a 400 or a 500, a port that is taken a 500: it does not run.
   if (answer.status != 404 && answer.status != 503) error.code = Errc::invalid;
-  co_return tl::unexpected(std::move(error));
+  co_return std::unexpected(std::move(error));
 }
 
 /// Docker knows graces of whole seconds only, so that the time is kept here (rule Q25): its own
@@ -334,7 +334,7 @@ Task<Result<std::string>> DockerEngine::digest(std::string image) {
   if (answer.status == 401 || answer.status == 403) {
     co_return fail(Errc::not_found, error_of(answer).context);
   }
-  if (answer.status != 200) co_return tl::unexpected(error_of(answer));
+  if (answer.status != 200) co_return std::unexpected(error_of(answer));
   std::string digest = digest_in(answer.body);
   if (digest.empty()) co_return fail(Errc::unknown, "Docker returned no digest for image " + image);
   co_return digest;

@@ -112,7 +112,7 @@ Json endpoint_of(const ContainerConfig& config, const std::string& network) {
   return endpoint;
 }
 
-tl::unexpected<core::Error> nonsense(const char* why) {
+std::unexpected<core::Error> nonsense(const char* why) {
   return core::fail(core::Errc::corrupt, fmt::format("malformed response from Docker: {}", why));
 }
 

@@ -118,7 +118,7 @@ Task<Result<void>> DockerEngine::remove_view(std::string name) {
   const std::string target = "/volumes/" + encoded(name);
   const auto body = co_await api_.get(target);
   if (!body && body.error().code == Errc::not_found) co_return Result<void>();
-  if (!body) co_return tl::unexpected(body.error());
+  if (!body) co_return std::unexpected(body.error());
   CO_TRY(const bool is_view, parse(*body, read_is_view));
   if (!is_view) {
     co_return core::fail(Errc::invalid,

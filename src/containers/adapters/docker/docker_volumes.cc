@@ -15,7 +15,7 @@ namespace {
 
 using ports::StoredVolume;
 
-tl::unexpected<core::Error> malformed_volumes(const nlohmann::json::exception& error) {
+std::unexpected<core::Error> malformed_volumes(const nlohmann::json::exception& error) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("malformed response from Docker: {}", error.what()));
 }
@@ -67,7 +67,7 @@ ports::Task<core::Result<std::vector<StoredVolume>>> DockerVolumes::list() {
 ports::Task<core::Result<std::optional<StoredVolume>>> DockerVolumes::find(std::string name) {
   const auto body = co_await api_.get("/volumes/" + docker::encoded(name));
   if (!body && body.error().code == core::Errc::not_found) co_return std::nullopt;
-  if (!body) co_return tl::unexpected(body.error());
+  if (!body) co_return std::unexpected(body.error());
   CO_TRY(StoredVolume volume, parse_stored_volume(*body));
   co_return std::optional(std::move(volume));
 }

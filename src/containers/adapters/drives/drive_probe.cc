@@ -22,7 +22,7 @@ constexpr auto kFreeSpaceWait = std::chrono::milliseconds(200);
 constexpr auto kSlowMarkerRead = std::chrono::seconds(1);
 constexpr int kMaxMarkerReads = 3;
 
-tl::unexpected<core::Error> probe_failure(const char* action, const std::string& path, int error) {
+std::unexpected<core::Error> probe_failure(const char* action, const std::string& path, int error) {
   const std::string cause = fmt::format("{} {}: {}", action, path, std::strerror(error));
   switch (error) {
     case EIO:
@@ -121,7 +121,7 @@ std::string resolved_path(const std::string& root) {
 core::Result<ProbeResult> probe_drive(const std::string& root, const ProbeOptions& options) {
   if (const auto mark = read_probed_mark(root); !mark) {
     if (!options.may_mark || mark.error().code != core::Errc::not_found) {
-      return tl::unexpected(mark.error());
+      return std::unexpected(mark.error());
     }
     TRY_VOID(mark_drive(root));
   }

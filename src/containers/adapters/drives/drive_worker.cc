@@ -194,7 +194,7 @@ core::Result<std::string> send_and_wait(std::string request, const WorkerTimeout
   ports::asio::io_context loop{1};
   AsioTimers timers;
   DriveWorker worker(loop.get_executor(), timers);
-  core::Result<std::string> reply = tl::unexpected(timeout.error);
+  core::Result<std::string> reply = std::unexpected(timeout.error);
   ports::spawn(loop.get_executor(),
                send_and_abandon(worker, worker.send(std::move(request), timeout), reply));
   loop.run();

@@ -27,7 +27,7 @@ std::string git_complaint() {
   return error == nullptr || error->message == nullptr ? "unknown error" : error->message;
 }
 
-tl::unexpected<core::Error> git_failure(core::Errc code, const std::string& what) {
+std::unexpected<core::Error> git_failure(core::Errc code, const std::string& what) {
   return core::fail(code, what + ": " + git_complaint());
 }
 

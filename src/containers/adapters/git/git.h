@@ -35,6 +35,6 @@ void start_git();
 std::string git_complaint();
 
 /// `what`: what was tried.
-tl::unexpected<core::Error> git_failure(core::Errc code, const std::string& what);
+std::unexpected<core::Error> git_failure(core::Errc code, const std::string& what);
 
 }  // namespace adapters

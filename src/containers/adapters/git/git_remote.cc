@@ -145,7 +145,7 @@ git_remote_callbacks GitRemote::callbacks() {
 
 // ---- what is done there -------------------------------------------------------------------------
 
-tl::unexpected<core::Error> GitRemote::failure(int code) {
+std::unexpected<core::Error> GitRemote::failure(int code) {
   const std::string why = refusal_.empty() ? git_complaint() : std::exchange(refusal_, "");
   const Errc kind = code == GIT_ENONFASTFORWARD ? Errc::conflict : Errc::unavailable;
   return core::fail(kind, fmt::format("{}: {}", branch_.url, why));

@@ -38,7 +38,7 @@ class GitRemote {
 
   git_remote_callbacks callbacks();
   core::Result<void> open();
-  tl::unexpected<core::Error> failure(int code);
+  std::unexpected<core::Error> failure(int code);
 
   git_repository& repository_;
   const ports::GitBranch& branch_;

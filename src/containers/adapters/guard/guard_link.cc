@@ -165,7 +165,7 @@ Task<Result<void>> GuardLink::start_guard() {
   const StartOptions options{.errors = pipe[1]};
   const auto started = start_program(start, options);
   ::close(pipe[1]);
-  if (!started) co_return tl::unexpected(started.error());
+  if (!started) co_return std::unexpected(started.error());
   const pid_t child = *started;
   // Its end is the end of what it says.
   asio::steady_timer limit(executor_, kStartLimit);

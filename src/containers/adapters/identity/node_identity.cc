@@ -141,7 +141,7 @@ core::Result<std::string> ensure_private_key(const std::string& data_dir) {
   TRY(std::optional<std::string> kept, read_file(path));
   if (kept) {
     const auto readable = public_key_of(*kept);
-    if (!readable) return tl::unexpected<core::Error>(about(path, readable.error()));
+    if (!readable) return std::unexpected<core::Error>(about(path, readable.error()));
     return std::move(*kept);
   }
   std::string key = make_private_key();
@@ -188,7 +188,7 @@ core::Result<NodeIdentity> load_identity(const std::string& data_dir) {
                     data_dir, path));
   }
   const auto content = decode_node_file(*bytes);
-  if (!content) return tl::unexpected<core::Error>(about(path, content.error()));
+  if (!content) return std::unexpected<core::Error>(about(path, content.error()));
 
   NodeIdentity identity;
   identity.node = content->node;

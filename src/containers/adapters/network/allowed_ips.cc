@@ -24,7 +24,7 @@ constexpr std::size_t kMaxAddressesPerRequest = 1000;
 constexpr std::size_t kMaxControlResponseBytes = 8192;
 constexpr std::chrono::seconds kSocketTimeout{5};
 
-tl::unexpected<core::Error> request_failed(const std::string& reason) {
+std::unexpected<core::Error> request_failed(const std::string& reason) {
   return core::fail(core::Errc::unavailable, "a request to WireGuard failed: " + reason);
 }
 

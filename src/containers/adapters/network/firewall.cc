@@ -93,7 +93,7 @@ core::Result<void> allow_ingress() {
     }
     script += fmt::format("-I FORWARD {} {}\nCOMMIT\n", change.insert_at, ingress_rule());
     const auto changed = run_tool({"iptables-restore", "--wait", "5", "--noflush"}, script);
-    if (!changed && i + 1 == kMaxCorrections) return tl::unexpected(changed.error());
+    if (!changed && i + 1 == kMaxCorrections) return std::unexpected(changed.error());
   }
   return {};
 }
@@ -114,7 +114,7 @@ Words parse_internal_bridges(const std::string& listing) {
 
 core::Result<Words> find_internal_bridges() {
   if (!has_tool("iptables")) return Words();
-  return run_iptables("-S").map(parse_internal_bridges);
+  return run_iptables("-S").transform(parse_internal_bridges);
 }
 
 bool has_docker_nftables() {

@@ -89,7 +89,7 @@ std::string interface_for(Ipv4 address) {
   return best.interface;
 }
 
-tl::unexpected<core::Error> not_connected(Ipv4 address) {
+std::unexpected<core::Error> not_connected(Ipv4 address) {
   return core::fail(
       core::Errc::unavailable,
       fmt::format("no interface is connected to the subnet of {}", ipv4_text(address)));

@@ -130,7 +130,7 @@ Result<ports::HostNetworkStatus> LinuxNetwork::apply_plan(const network::Router:
   if (!lock_) {
     auto lock = DirectoryLock::take(network::kRunDirectory);
     if (!lock && is_empty) return ports::HostNetworkStatus();  // Another daemon's network.
-    if (!lock) return tl::unexpected(lock.error());
+    if (!lock) return std::unexpected(lock.error());
     lock_ = std::move(*lock);
   }
   if (is_empty) {

@@ -30,7 +30,7 @@ core::Result<ports::HostNetworkStatus> Router::apply(
     core::Time now) {
   if (const auto done = sync(plan, key, endpoints, now); !done) {
     namespace_ = 0;
-    return tl::unexpected(done.error());
+    return std::unexpected(done.error());
   }
   return status_;
 }
@@ -106,7 +106,7 @@ core::Result<void> Router::sync_agent(const NetworkPlan& plan, bool has_new_name
   const auto blocked =
       claims_.find_blocked(plan.ingress, response ? response->in_use : ports, read_listeners, now);
   status_.blocked_ports.assign(blocked.begin(), blocked.end());
-  return response.map([](const AgentResponse&) {});
+  return response.transform([](const AgentResponse&) {});
 }
 
 core::Result<void> Router::sync_router_rules(const NetworkPlan& plan, bool is_forced) {

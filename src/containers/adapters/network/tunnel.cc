@@ -174,7 +174,7 @@ core::Result<void> configure_tunnel(const std::string& interface,
                                              tool_options(kToolTimeout, change.config)));
   if (added.succeeded()) return {};
   const core::Error error = added.error();
-  if (added.error_line.find("in use") == std::string::npos) return tl::unexpected(error);
+  if (added.error_line.find("in use") == std::string::npos) return std::unexpected(error);
   return core::fail(
       error.code, error.context,
       fmt::format("free UDP port {} or change network.tunnel_port", plan.tunnel_port));

@@ -120,11 +120,11 @@ ports::Task<core::Result<void>> PeerConnection::connect(std::string address) {
 
   tcp::resolver resolver(stream_.get_executor());
   const auto [unknown, endpoints] = co_await resolver.async_resolve(host, port, kAwait);
-  if (unknown) co_return tl::unexpected<core::Error>(explain(unknown));
+  if (unknown) co_return std::unexpected<core::Error>(explain(unknown));
   if (is_cut_) co_return core::fail(Errc::unavailable, "this node closed the connection");
   const auto [error, endpoint] =
       co_await asio::async_connect(stream_.next_layer(), endpoints, kAwait);
-  if (error) co_return tl::unexpected<core::Error>(explain(error));
+  if (error) co_return std::unexpected<core::Error>(explain(error));
   prepare(stream_.next_layer());
   co_return core::Result<void>();
 }
@@ -133,13 +133,13 @@ ports::Task<core::Result<void>> PeerConnection::shake_hands(
     asio::ssl::stream_base::handshake_type side) {
   const auto self = shared_from_this();
   const auto [error] = co_await stream_.async_handshake(side, kAwait);
-  if (error) co_return tl::unexpected<core::Error>(explain(error));
+  if (error) co_return std::unexpected<core::Error>(explain(error));
   co_return core::Result<void>();
 }
 
 ports::Task<core::Result<void>> PeerConnection::read_into(char* at, std::size_t size) {
   const auto [error, count] = co_await asio::async_read(stream_, asio::buffer(at, size), kAwait);
-  if (error || is_cut_) co_return tl::unexpected<core::Error>(explain(error));
+  if (error || is_cut_) co_return std::unexpected<core::Error>(explain(error));
   co_return core::Result<void>();
 }
 
@@ -174,7 +174,7 @@ ports::Task<core::Result<void>> PeerConnection::write(std::vector<std::string> f
   });
   const auto [error, count] = co_await asio::async_write(stream_, buffers, kAwait);
   patience_.cancel();
-  if (error || is_cut_) co_return tl::unexpected<core::Error>(explain(error));
+  if (error || is_cut_) co_return std::unexpected<core::Error>(explain(error));
   co_return core::Result<void>();
 }
 
@@ -185,7 +185,7 @@ ports::Task<core::Result<PeerHello>> exchange_hellos(std::shared_ptr<PeerConnect
   CO_TRY_VOID(co_await connection->write(std::move(frames)));
   CO_TRY(const PeerFrame reply, co_await connection->read(kLongestHello));
   if (reply.head.kind == FrameKind::failure) {
-    co_return tl::unexpected<core::Error>(parse_failure(reply.payload));
+    co_return std::unexpected<core::Error>(parse_failure(reply.payload));
   }
   if (reply.head.kind != FrameKind::hello) {
     co_return core::fail(Errc::invalid, "the peer sent an unexpected response to the handshake");

@@ -250,7 +250,7 @@ ports::Task<void> PeerLink::read_answers(std::shared_ptr<PeerConnection> connect
     } else if (frame->head.kind == FrameKind::answer) {
       answer(frame->head.number, std::move(frame->payload));
     } else if (frame->head.kind == FrameKind::failure) {
-      answer(frame->head.number, tl::unexpected<core::Error>(parse_failure(frame->payload)));
+      answer(frame->head.number, std::unexpected<core::Error>(parse_failure(frame->payload)));
     }
   }
   connection->cut();

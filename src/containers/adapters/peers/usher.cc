@@ -54,7 +54,7 @@ ports::Task<core::Result<GivenIdentity>> take_in(PeerHubPtr hub, std::string pay
   applicant.address = request->address;
   applicant.key = fingerprint_of(request->public_key);
   const core::Result<Admission> admission = co_await hub->roster.admit(std::move(applicant));
-  if (!admission) co_return tl::unexpected<core::Error>(admission.error());
+  if (!admission) co_return std::unexpected<core::Error>(admission.error());
   if (hub->is_stopped) {
     co_return core::fail(Errc::unknown, "the node that received the join request is stopping");
   }
@@ -116,7 +116,7 @@ ports::Task<core::Result<NodeIdentity>> ask_for_identity(std::shared_ptr<PeerCon
   CO_TRY_VOID(co_await connection->write(std::move(frames)));
   CO_TRY(const PeerFrame frame, co_await connection->read(kLongestAnswer));
   if (frame.head.kind == FrameKind::failure) {
-    co_return tl::unexpected<core::Error>(parse_failure(frame.payload));
+    co_return std::unexpected<core::Error>(parse_failure(frame.payload));
   }
   CO_TRY(const GivenIdentity given, core::decoded<GivenIdentity>(frame.payload));
   NodeIdentity identity;

@@ -100,8 +100,8 @@ class UploadReader {
     return {};
   }
 
-  static tl::unexpected<core::Error> unreadable(const std::filesystem::path& path,
-                                                std::error_code error) {
+  static std::unexpected<core::Error> unreadable(const std::filesystem::path& path,
+                                                 std::error_code error) {
     return core::fail(core::Errc::invalid, fmt::format("{}: {}", path.string(), error.message()));
   }
 
@@ -159,7 +159,8 @@ SourceSummary summarize_source(const std::filesystem::path& source) {
 core::Result<std::string> read_upload_digest(const std::filesystem::path& path) {
   UploadReader reader(container::compose::kMaxUploadBytes);
   const auto scanned = reader.scan(path);
-  if (!scanned && scanned.error().code != core::Errc::limit) return tl::unexpected(scanned.error());
+  if (!scanned && scanned.error().code != core::Errc::limit)
+    return std::unexpected(scanned.error());
   if (!scanned || !reader.is_lossless()) return std::string();
   TRY(const container::Upload upload, reader.take());
   return upload_digest(upload);

@@ -18,8 +18,8 @@ constexpr const char* kQuotaAttribute = "ceph.quota.max_bytes";
 constexpr const char* kUsageAttribute = "ceph.dir.rbytes";
 
 /// `remedy` applies if Ceph has refused the call.
-tl::unexpected<core::Error> cephfs_failure(const char* action, const std::string& path,
-                                           const char* remedy) {
+std::unexpected<core::Error> cephfs_failure(const char* action, const std::string& path,
+                                            const char* remedy) {
   const int error = errno;
   if (error != EPERM && error != EACCES) return disk_failure(action, path, error);
   return core::fail(core::Errc::conflict,

@@ -74,7 +74,7 @@ core::Result<ResticOutput> Restic::run(const std::vector<std::string>& arguments
   TRY(ProgramResult ran, run_program(command, options));
   using End = ProgramResult::End;
   ResticOutput result{ran.status, std::move(ran.output), std::move(ran.error_line)};
-  if (ran.end == End::status_lost) return tl::unexpected(ran.error());
+  if (ran.end == End::status_lost) return std::unexpected(ran.error());
   if (ran.end == End::output_limit)
     return core::fail(core::Errc::conflict, "the output of restic exceeds the limit of 64 MiB");
   if (ran.end == End::timeout) {
@@ -102,8 +102,8 @@ core::Result<std::string> Restic::output_of(const std::vector<std::string>& argu
   return std::move(result.output);
 }
 
-tl::unexpected<core::Error> Restic::failure(const std::string& command,
-                                            const ResticOutput& result) const {
+std::unexpected<core::Error> Restic::failure(const std::string& command,
+                                             const ResticOutput& result) const {
   return core::fail(core::Errc::conflict,
                     fmt::format("restic {} on {} failed: {}", command, access_.location,
                                 restic_error_text(result.errors)));

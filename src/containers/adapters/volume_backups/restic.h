@@ -32,7 +32,8 @@ class Restic {
                                       std::optional<core::Time> timeout = std::nullopt) const;
 
   /// The error for a failed command.
-  tl::unexpected<core::Error> failure(const std::string& command, const ResticOutput& result) const;
+  std::unexpected<core::Error> failure(const std::string& command,
+                                       const ResticOutput& result) const;
 
  private:
   ports::RepositoryAccess access_;

@@ -35,7 +35,7 @@ class TreePacker {
   }
 
  private:
-  tl::unexpected<core::Error> failure(archive* handle, const char* name) const {
+  std::unexpected<core::Error> failure(archive* handle, const char* name) const {
     return core::fail(core::Errc::unavailable,
                       fmt::format("cannot archive '{}' in {}: {}", name == nullptr ? "" : name,
                                   root_, archive_message(handle)));

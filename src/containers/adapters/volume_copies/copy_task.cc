@@ -94,7 +94,7 @@ core::Result<void> inherit_root(const std::string& path) {
 
 core::Result<bool> retire_drive_path(const CopyTask& task) {
   TRY(const bool is_retired, exists(task.other));
-  if (is_retired) return sync_parent_of(task.other).map([] { return true; });
+  if (is_retired) return sync_parent_of(task.other).transform([] { return true; });
   TRY(const bool has_data, exists(task.path));
   if (has_data) TRY_VOID(rename_durably(task.path, task.other));
   return has_data;
@@ -105,7 +105,7 @@ core::Result<bool> retire_docker_directory(const CopyTask& task) {
   TRY(const bool has_directory, exists(task.path));
   const auto is_vacant = has_directory ? remove_if_empty(task.other) : core::Result<void>();
   if (!is_vacant && is_vacant.error().code != core::Errc::conflict) {
-    return tl::unexpected(is_vacant.error());
+    return std::unexpected(is_vacant.error());
   }
   if (has_directory) {
     TRY_VOID(is_vacant ? rename_durably(task.path, task.other) : remove_if_empty(task.path));
@@ -113,7 +113,7 @@ core::Result<bool> retire_docker_directory(const CopyTask& task) {
   if (const int error = make_shared_directories(task.path); error != 0) {
     return disk_failure("cannot create", task.path, error);
   }
-  return sync_parent_of(task.other).map([] { return true; });
+  return sync_parent_of(task.other).transform([] { return true; });
 }
 
 }  // namespace
@@ -174,7 +174,7 @@ core::Result<std::vector<std::string>> stage_archive(const CopyTask& task) {
   if (!extracted && extracted.error().code == core::Errc::full) {
     for (const char* name : {"./data", "./file"}) (void)erase_tree(name);  // Others need the space.
   }
-  if (!extracted) return tl::unexpected(extracted.error());
+  if (!extracted) return std::unexpected(extracted.error());
   TRY(const std::vector<std::string> names, list_directory("data"));
   const bool looks_like_file =
       !extracted->has_root && names == std::vector<std::string>{ports::kSingleFileName};

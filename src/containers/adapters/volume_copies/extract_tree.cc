@@ -23,7 +23,7 @@ constexpr int kExtractFlags = ARCHIVE_EXTRACT_OWNER | ARCHIVE_EXTRACT_PERM | ARC
                               ARCHIVE_EXTRACT_SECURE_SYMLINKS | ARCHIVE_EXTRACT_SECURE_NODOTDOT |
                               ARCHIVE_EXTRACT_SECURE_NOABSOLUTEPATHS;
 
-tl::unexpected<core::Error> invalid_archive(const std::string& why) {
+std::unexpected<core::Error> invalid_archive(const std::string& why) {
   return core::fail(core::Errc::invalid, "the archive is invalid: " + why);
 }
 
@@ -127,13 +127,13 @@ class TreeExtractor {
   }
 
  private:
-  tl::unexpected<core::Error> read_failure() const {
+  std::unexpected<core::Error> read_failure() const {
     std::string why = input_.error().empty() ? archive_message(tar_.get()) : input_.error();
     if (why == kUnknownArchiveError) why = "it is truncated or corrupt";
     return invalid_archive(name_.empty() ? why : fmt::format("{} (at '{:.200}')", why, name_));
   }
 
-  tl::unexpected<core::Error> write_failure() const {
+  std::unexpected<core::Error> write_failure() const {
     const int error = archive_errno(disk_.get());
     const bool is_full = error == ENOSPC || error == EDQUOT;
     return core::fail(

@@ -266,7 +266,8 @@ Task<Result<bool>> LocalVolumeCopies::retire(Storage storage, std::string suffix
   if (is_replaced) co_return true;
   // A stopped foreign container can keep the empty volume.
   const auto removed = co_await store_.remove(storage.path);
-  if (!removed && removed.error().code != Errc::conflict) co_return tl::unexpected(removed.error());
+  if (!removed && removed.error().code != Errc::conflict)
+    co_return std::unexpected(removed.error());
   co_return true;
 }
 

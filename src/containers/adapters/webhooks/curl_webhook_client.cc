@@ -15,7 +15,7 @@ constexpr std::size_t kMaxWebhookRequests = 64;
 constexpr std::uint64_t kMaxWebhookResponseBytes = 16 << 10;  // The body is not used.
 
 WebhookResult webhook_result(const core::Result<CurlResponse>& response) {
-  if (!response) return tl::unexpected(response.error());
+  if (!response) return std::unexpected(response.error());
   if (response->status < 200) {
     return core::fail(response->was_sent ? core::Errc::unknown : core::Errc::unavailable,
                       response->brief_problem.empty() ? "no response" : response->brief_problem);

@@ -111,14 +111,14 @@ core::Result<NearbyFile> ProjectFiles::read_tree(const std::string& path, std::s
   if (!full && full.error().code == core::Errc::not_found) {
     return NearbyFile{.content = core::encoded(container::Upload())};
   }
-  if (!full) return tl::unexpected(full.error());
+  if (!full) return std::unexpected(full.error());
   std::size_t other_bytes = 0;
   for (const auto& [other, size] : tree_bytes_) other_bytes += size;
   if (other_bytes > kMaxReadOnlyUploadBytes + kMaxUploadBytes) {
     return core::fail(core::Errc::limit, "the other relative bind mounts exceed the size limit");
   }
   if (const auto failed = failed_trees_.find({path, max_bytes}); failed != failed_trees_.end()) {
-    return tl::unexpected(failed->second);
+    return std::unexpected(failed->second);
   }
   auto tree = adapters::read_upload(*full, max_bytes);
   if (!tree) failed_trees_.emplace(std::pair(path, max_bytes), tree.error());

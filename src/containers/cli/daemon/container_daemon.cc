@@ -120,7 +120,7 @@ core::Result<void> ContainerDaemon::open() {
                     "to create a cluster or `clouduler join` to join one",
                     config.data_dir));
   }
-  if (!identity) return tl::unexpected(identity.error());
+  if (!identity) return std::unexpected(identity.error());
   identity_ = std::move(*identity);
   keys_.emplace(timers_, identity_.sealing_key);
   return {};

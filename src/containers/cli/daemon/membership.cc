@@ -55,7 +55,7 @@ struct Present {
 core::Result<std::optional<Present>> find_present(const NodeConfig& config) {
   auto identity = adapters::load_identity(config.data_dir);
   if (!identity && identity.error().code == Errc::not_found) return std::nullopt;
-  if (!identity) return tl::unexpected(identity.error());
+  if (!identity) return std::unexpected(identity.error());
   TRY(const bool is_half_made, adapters::exists(config.data_dir + "/" + kUnderWay));
   return Present{std::move(*identity), is_half_made};
 }

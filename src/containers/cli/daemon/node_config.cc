@@ -245,8 +245,8 @@ std::string line_of(const std::string& file, const yaml::Message& message) {
 }
 
 /// Reports the likely cause in `text` instead of `message`, if there is one.
-tl::unexpected<core::Error> refuse(const std::string& file, std::string_view text,
-                                   const yaml::Message& message) {
+std::unexpected<core::Error> refuse(const std::string& file, std::string_view text,
+                                    const yaml::Message& message) {
   return core::fail(core::Errc::invalid,
                     line_of(file, yaml::find_no_break_space(text).value_or(message)));
 }

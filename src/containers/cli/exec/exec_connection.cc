@@ -70,7 +70,7 @@ ports::Task<core::Result<void>> ExecConnection::upgrade(adapters::HttpCall call)
     if (piece.empty()) break;
     answer.body += piece;
   }
-  co_return tl::unexpected(exec_refusal(answer));
+  co_return std::unexpected(exec_refusal(answer));
 }
 
 ports::Task<core::Result<container::ExecFrame>> ExecConnection::receive() {

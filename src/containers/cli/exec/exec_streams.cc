@@ -71,8 +71,8 @@ ports::Task<core::Result<int>> ExecStreams::copy(Sink sink) {
 ports::Task<core::Result<int>> ExecStreams::receive_output(Sink sink) {
   for (;;) {
     auto frame = co_await connection_.receive();
-    if (input_error_) co_return tl::unexpected(*input_error_);
-    if (!frame) co_return tl::unexpected(frame.error());
+    if (input_error_) co_return std::unexpected(*input_error_);
+    if (!frame) co_return std::unexpected(frame.error());
     if (frame->kind == ExecKind::result) co_return exit_status_in(frame->payload);
     if (frame->kind == ExecKind::ping) continue;
     auto taking = sink(std::move(*frame));

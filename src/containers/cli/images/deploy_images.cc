@@ -155,7 +155,7 @@ class LocalImageSet {
     tell("building the image of service {} for comparison\n", service);
     const auto id =
         build_local_image(images_.builds.at(service), tag, images_.project_directory, true);
-    if (!id && !has_unmoved_tag_) return tl::unexpected(id.error());
+    if (!id && !has_unmoved_tag_) return std::unexpected(id.error());
     if (id) ids_[service] = *id;
     if (has_unmoved_tag_) uncertain_.insert(service);
     has_unmoved_tag_ = has_unmoved_tag_ || tagged != *id;
@@ -197,7 +197,7 @@ class LocalImageSet {
 Task<Result<bool>> cluster_has_image(AdminClient& client, std::string id) {
   const auto image = co_await client.get<api::SentImage>("/v1/images/" + escaped(id));
   if (image) co_return !image->nodes.empty();
-  if (image.error().code != Errc::not_found) co_return tl::unexpected(image.error());
+  if (image.error().code != Errc::not_found) co_return std::unexpected(image.error());
   co_return core::fail(Errc::conflict, "the node cannot receive images; upgrade the cluster");
 }
 

@@ -162,7 +162,7 @@ Result<std::optional<std::string>> find_local_image(const std::string& name) {
                             adapters::tool_options(kInspectTimeout)));
   if (result.succeeded()) return result.output.substr(0, result.output.find('\n'));
   if (adapters::docker::reports_missing_image(result.error_line)) return std::nullopt;
-  return tl::unexpected(result.error());
+  return std::unexpected(result.error());
 }
 
 std::optional<std::string> find_newer_local_image(const std::string& name,

@@ -12,7 +12,7 @@ namespace {
 // Far above the longest record or error that a node sends.
 constexpr std::size_t kMaxLogResponseLine = std::size_t{4} << 20;
 
-tl::unexpected<core::Error> not_a_log_response() {
+std::unexpected<core::Error> not_a_log_response() {
   return core::fail(core::Errc::unavailable,
                     "the response is not a log stream; check that --api is the URL of a container "
                     "node whose release supports this command");
@@ -50,10 +50,10 @@ ports::Task<core::Result<void>> LogReader::read(std::string target, Consumer con
   if (is_stopped_) co_return core::Result<void>();
   auto answer = co_await client_.begin(std::move(target));
   if (is_stopped_) co_return core::Result<void>();
-  if (!answer) co_return tl::unexpected(answer.error());
+  if (!answer) co_return std::unexpected(answer.error());
   if (answer->status != 200) {
     core::Error error = co_await read_log_refusal(client_, std::move(*answer));
-    co_return tl::unexpected(std::move(error));
+    co_return std::unexpected(std::move(error));
   }
   if (field_of(*answer, "Content-Type") != "application/x-ndjson") co_return not_a_log_response();
   std::string pending;

@@ -89,7 +89,7 @@ AdminTask scale_services(AdminCall& call) {
     const auto scaled = co_await request_scale(call.client, argument, false);
     if (!scaled) {
       tell("{}", done);
-      co_return tl::unexpected(scaled.error());
+      co_return std::unexpected(scaled.error());
     }
     print_release_warnings(scaled->warnings);
     responses.push_back(scaled->json);

@@ -55,8 +55,8 @@ core::Result<ApiJson> storage_request(const AdminCall& call, const std::string& 
 }
 
 /// A failed check has one problem per line, and an error message has only one line.
-tl::unexpected<core::Error> list_problems(const core::Error& error) {
-  if (one_line(error.context) == error.context) return tl::unexpected(error);
+std::unexpected<core::Error> list_problems(const core::Error& error) {
+  if (one_line(error.context) == error.context) return std::unexpected(error);
   tell("{}\n", printable(error.context));
   return core::fail(error, "nothing was changed, because of the problems above");
 }
@@ -66,7 +66,7 @@ AdminTask follow_storage_work(AdminCall& call, WaitOptions wait) {
   std::set<std::string> shown;
   for (;;) {
     const auto storage = co_await get_storage(call.client);
-    if (!storage && !may_pass(storage.error())) co_return tl::unexpected(storage.error());
+    if (!storage && !may_pass(storage.error())) co_return std::unexpected(storage.error());
     if (storage && (!storage->status || storage->status->pending.empty())) {
       co_return call.show(*storage, storage_status_text(*storage));
     }

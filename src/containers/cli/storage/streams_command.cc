@@ -75,7 +75,7 @@ void find_streams_database(const api::VolumeList& list, const std::string& path,
 ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClient& client,
                                                                       std::string name) {
   const auto storage = co_await get_storage(client);
-  if (!storage && storage.error().status != 404) co_return tl::unexpected(storage.error());
+  if (!storage && storage.error().status != 404) co_return std::unexpected(storage.error());
   if (!storage || !storage->status) {
     co_return core::fail(core::Errc::conflict,
                          "the cluster has no storage of its own; run `clouduler storage init`");
@@ -92,7 +92,7 @@ ports::Task<core::Result<stream_stack::Cluster>> read_streams_cluster(AdminClien
     cluster.nodes.push_back({.id = node.id, .name = node.name, .address = node.address});
   }
   const auto stack = co_await client.get<api::WholeStack>("/v1/stacks/" + name);
-  if (!stack && stack.error().status != 404) co_return tl::unexpected(stack.error());
+  if (!stack && stack.error().status != 404) co_return std::unexpected(stack.error());
   if (stack) cluster.compose = stack->details.compose;
   CO_TRY(const auto volumes, co_await client.get<api::VolumeList>("/v1/volumes"));
   find_streams_database(volumes, stream_stack::database_path(name), cluster);
@@ -138,7 +138,7 @@ ports::Task<core::Result<std::optional<api::StoragePool>>> prepare_pool(
   const auto pool = co_await create_streams_pool(call, options, std::move(plan));
   if (pool) co_return std::optional(*pool);
   if (!is_default || pool.error().code != core::Errc::conflict)
-    co_return tl::unexpected(pool.error());
+    co_return std::unexpected(pool.error());
   tell("note: the WAL stays in the bucket, which is slower than --wal rados: {}\n",
        pool.error().problem());
   options.wal.clear();

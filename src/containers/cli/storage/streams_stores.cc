@@ -27,7 +27,7 @@ ports::Task<core::Result<Response>> create_store(AdminCall& call, std::string ki
   for (;;) {
     const auto store = co_await call.client.post<Response>("/v1/storage/" + kind + "s", request);
     if (store) co_return static_cast<const Response&>(*store);
-    if (!may_pass(store.error())) co_return tl::unexpected(store.error());
+    if (!may_pass(store.error())) co_return std::unexpected(store.error());
     if (std::chrono::steady_clock::now() >= deadline) {
       co_return core::fail(store.error(),
                            fmt::format("--timeout expired before {} {} was ready: {}; check "

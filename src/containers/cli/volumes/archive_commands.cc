@@ -44,7 +44,7 @@ core::Result<void> check_not_interrupted() {
   return core::fail(core::Errc::conflict, "interrupted; the job is cancelled");
 }
 
-tl::unexpected<core::Error> archive_file_failure(const char* verb, const std::string& name) {
+std::unexpected<core::Error> archive_file_failure(const char* verb, const std::string& name) {
   return core::fail(core::Errc::conflict,
                     fmt::format("cannot {} {}: {}", verb, name, std::strerror(errno)));
 }

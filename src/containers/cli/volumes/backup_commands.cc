@@ -94,7 +94,7 @@ AdminTask back_up_volumes(AdminCall& call) {
   int status = kDone;
   for (const api::NewVolumeBackup& request : requests) {
     const auto job = co_await run_one_backup(call, request);
-    core::Result<void> done = job.map([](const JobResponse&) {});
+    core::Result<void> done = job.transform([](const JobResponse&) {});
     if (job) {
       response["jobs"].push_back(job->json);
       text += backup_result_text(*job);

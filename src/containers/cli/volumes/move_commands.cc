@@ -129,7 +129,7 @@ ports::Task<core::Result<void>> move_volumes_away(AdminCall& call, std::string n
       staying.push_back(volume.name);
       continue;
     }
-    if (!begun) co_return tl::unexpected(begun.error());
+    if (!begun) co_return std::unexpected(begun.error());
     announce_move(*begun);
     const auto job = co_await follow_job(call, *begun, JobGoal::done);
     if (!job) co_return core::fail(job.error(), job.error().context + "; the node is not drained");

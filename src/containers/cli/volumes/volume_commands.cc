@@ -85,7 +85,7 @@ AdminTask inspect_volume(AdminCall& call) {
   }
   const auto status = co_await call.client.get<api::VolumeBackupStatus>("/v1/volume-backups");
   // Release 0.3 has no volume backups.
-  if (!status && status.error().status != 404) co_return tl::unexpected(status.error());
+  if (!status && status.error().status != 404) co_return std::unexpected(status.error());
   ApiJson json = list.json["volumes"][static_cast<std::size_t>(volume - list.volumes.begin())];
   json["backup"] = nullptr;
   for (std::size_t i = 0; status && i < status->volumes.size(); ++i) {
@@ -145,15 +145,15 @@ AdminTask remove_one_volume(AdminCall& call, std::string name) {
   if (!response && response.error().code == core::Errc::invalid && !forgets) {
     CO_TRY(const auto listed, co_await get_volumes(call));
     const std::string location = drive_location_of(listed, name);
-    if (location.empty()) co_return tl::unexpected(response.error());
+    if (location.empty()) co_return std::unexpected(response.error());
     if (!is_confirmed) {
       const auto agrees = ask_consent(printable_line("Delete all files in " + location + "?"));
-      if (!agrees) co_return tl::unexpected(response.error());
+      if (!agrees) co_return std::unexpected(response.error());
       if (!*agrees) co_return core::fail(core::Errc::conflict, "volume " + name + " is kept");
     }
     response = co_await call.client.remove<api::VolumeRemoved>(confirmed);
   }
-  if (!response) co_return tl::unexpected(response.error());
+  if (!response) co_return std::unexpected(response.error());
   co_return call.show(*response, volume_removal_text(*response));
 }
 

@@ -25,7 +25,7 @@ constexpr std::uint64_t kMostInstances = 100'000;
 constexpr std::uint64_t kMaxServiceGraceMs = std::uint64_t{7} * 24 * 3'600'000;
 
 template <class... Args>
-tl::unexpected<core::Error> refuse_stack(fmt::format_string<Args...> rule, Args&&... args) {
+std::unexpected<core::Error> refuse_stack(fmt::format_string<Args...> rule, Args&&... args) {
   return core::fail(core::Errc::invalid, fmt::format(rule, std::forward<Args>(args)...));
 }
 
@@ -256,7 +256,7 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
         text_of(file), file.is_secret ? "secret" : "config");
   }
   if (const auto networks = networks_after_deploy(state, stack, spec); !networks) {
-    return tl::unexpected(networks.error());
+    return std::unexpected(networks.error());
   }
   TRY_VOID(check_no_deleted_mounts(state, stack, spec));
   TRY_VOID(check_instance_volumes(state, spec));

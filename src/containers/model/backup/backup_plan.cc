@@ -30,7 +30,7 @@ core::Time pause_after(std::uint32_t failures) {
 }
 
 template <class... Args>
-tl::unexpected<core::Error> refuse_commit(fmt::format_string<Args...> why, Args&&... args) {
+std::unexpected<core::Error> refuse_commit(fmt::format_string<Args...> why, Args&&... args) {
   return core::fail(core::Errc::conflict, fmt::format(why, std::forward<Args>(args)...));
 }
 

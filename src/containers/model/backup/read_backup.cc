@@ -22,8 +22,8 @@ using core::Errc;
 using Json = nlohmann::ordered_json;
 
 template <class... Args>
-tl::unexpected<core::Error> refuse_file(const std::string& file, fmt::format_string<Args...> rule,
-                                        Args&&... args) {
+std::unexpected<core::Error> refuse_file(const std::string& file, fmt::format_string<Args...> rule,
+                                         Args&&... args) {
   return core::fail(Errc::corrupt, file + ": " + fmt::format(rule, std::forward<Args>(args)...));
 }
 

@@ -19,7 +19,7 @@ namespace {
 using Leases = std::map<Ipv4, Run>;
 
 template <class... Args>
-tl::unexpected<core::Error> cannot_allocate(fmt::format_string<Args...> text, Args&&... args) {
+std::unexpected<core::Error> cannot_allocate(fmt::format_string<Args...> text, Args&&... args) {
   return core::fail(core::Errc::invalid, fmt::format(text, std::forward<Args>(args)...));
 }
 

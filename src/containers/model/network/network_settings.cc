@@ -27,7 +27,7 @@ bool is_special(const Subnet& subnet) {
 }
 
 template <class... Args>
-tl::unexpected<core::Error> bad_setting(fmt::format_string<Args...> text, Args&&... args) {
+std::unexpected<core::Error> bad_setting(fmt::format_string<Args...> text, Args&&... args) {
   return core::fail(core::Errc::invalid, fmt::format(text, std::forward<Args>(args)...));
 }
 

@@ -46,8 +46,8 @@ core::Result<const StackVersion*> default_rollback_target(const std::string& sta
                                 stack));
 }
 
-tl::unexpected<core::Error> unknown_version(const std::string& stack, const StackRow& row,
-                                            core::Index version) {
+std::unexpected<core::Error> unknown_version(const std::string& stack, const StackRow& row,
+                                             core::Index version) {
   std::vector<std::uint64_t> kept;
   kept.reserve(row.history.size() + 1);
   for (const auto& earlier : row.history) kept.push_back(core::raw(earlier->version));

@@ -52,8 +52,8 @@ std::vector<Claim> held_data(const State& state, const InstanceKey& key, const I
   return claims;
 }
 
-tl::unexpected<core::Error> refuse_second_writer(const State& state, const InstanceKey& writer,
-                                                 const std::string& data) {
+std::unexpected<core::Error> refuse_second_writer(const State& state, const InstanceKey& writer,
+                                                  const std::string& data) {
   if (find_spec(state, writer)->runs_once) {
     return core::fail(
         core::Errc::conflict,

@@ -16,7 +16,7 @@ namespace {
 /// Ceph does not rebuild onto a disk that is 90 % full.
 constexpr std::uint64_t kMaxPercentAfterRemoval = 85;
 
-tl::unexpected<core::Error> refuse_change(const std::string& why) {
+std::unexpected<core::Error> refuse_change(const std::string& why) {
   return core::fail(core::Errc::conflict, why);
 }
 

@@ -30,8 +30,9 @@ constexpr std::array<std::pair<const char*, std::uint32_t Retention::*>, 6> kRet
      {"keep_monthly", &Retention::monthly},
      {"keep_yearly", &Retention::yearly}}};
 
-tl::unexpected<core::Error> refuse_backup_setting(const std::string& name, const std::string& value,
-                                                  const std::string& rule) {
+std::unexpected<core::Error> refuse_backup_setting(const std::string& name,
+                                                   const std::string& value,
+                                                   const std::string& rule) {
   return core::fail(core::Errc::invalid,
                     fmt::format("volume_backups.{:.60} '{:.250}' {}", name, value, rule));
 }

@@ -24,7 +24,7 @@ namespace {
 using JobKind = VolumeJob::Kind;
 
 template <class... Values>
-tl::unexpected<core::Error> refuse_job(fmt::format_string<Values...> text, Values&&... values) {
+std::unexpected<core::Error> refuse_job(fmt::format_string<Values...> text, Values&&... values) {
   return core::fail(core::Errc::conflict, fmt::format(text, std::forward<Values>(values)...));
 }
 

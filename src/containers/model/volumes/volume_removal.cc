@@ -13,8 +13,8 @@ namespace container {
 namespace {
 
 template <class... Args>
-tl::unexpected<core::Error> refuse_removal(const VolumeKey& key, fmt::format_string<Args...> why,
-                                           Args&&... args) {
+std::unexpected<core::Error> refuse_removal(const VolumeKey& key, fmt::format_string<Args...> why,
+                                            Args&&... args) {
   return core::fail(
       core::Errc::conflict,
       fmt::format("volume '{}' {}", key.name, fmt::format(why, std::forward<Args>(args)...)));

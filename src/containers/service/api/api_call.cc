@@ -29,7 +29,7 @@ ports::Task<core::Result<std::uint64_t>> ApiCall::propose(container::Command com
                                                           std::string subject) const {
   CO_TRY(const cmdlog::Outcome outcome, co_await service.propose(std::move(command)));
   if (outcome.holds()) co_return outcome.value;
-  co_return tl::unexpected(refusal(outcome.verdict, subject));
+  co_return std::unexpected(refusal(outcome.verdict, subject));
 }
 
 }  // namespace drivers

@@ -104,7 +104,7 @@ ports::Task<core::Result<api::Settings>> set_failover_settings(ApiCall& call,
     // Somebody else changed another one of them at the same time: that stays.
     const bool is_late = outcome.verdict == cmdlog::Verdict::changed_since;
     if (!is_late || tries == kMostTries) {
-      co_return tl::unexpected(refusal(outcome.verdict, "the settings"));
+      co_return std::unexpected(refusal(outcome.verdict, "the settings"));
     }
   }
 }

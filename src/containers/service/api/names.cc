@@ -17,7 +17,7 @@ std::optional<core::NodeId> find_node_id(const container::State& state, std::str
   return found == state.nodes.end() ? std::nullopt : std::optional(found->first);
 }
 
-tl::unexpected<core::Error> no_such(std::string_view kind, std::string_view name) {
+std::unexpected<core::Error> no_such(std::string_view kind, std::string_view name) {
   return core::fail(core::Errc::not_found, fmt::format("{} '{}' does not exist", kind, name),
                     fmt::format("see `clouduler {} ls`", kind));
 }

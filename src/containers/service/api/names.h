@@ -16,7 +16,7 @@ std::string node_name(const container::State& state, core::NodeId id);
 std::optional<core::NodeId> find_node_id(const container::State& state, std::string_view name);
 
 /// The error `not_found` with the message "KIND 'NAME' does not exist".
-tl::unexpected<core::Error> no_such(std::string_view kind, std::string_view name);
+std::unexpected<core::Error> no_such(std::string_view kind, std::string_view name);
 
 /// Like find_node_id(), but fails with `not_found`.
 core::Result<core::NodeId> existing_node(const container::State& state, std::string_view name);

@@ -22,7 +22,7 @@ core::Result<ApiTask> as_task(ports::Task<core::Result<Response>> task) {
 
 template <class Response>
 core::Result<ApiTask> as_task(core::Result<ports::Task<core::Result<Response>>> task) {
-  if (!task) return tl::unexpected(task.error());
+  if (!task) return std::unexpected(task.error());
   return response_json(std::move(*task));
 }
 

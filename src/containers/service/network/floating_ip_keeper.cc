@@ -52,7 +52,7 @@ Task<void> FloatingIpKeeper::probe(Ipv4 address) {
   const auto user = co_await ports_.network->probe_address(address);
   conflict_ = {};
   if (!user) {
-    report(tl::unexpected(user.error()));
+    report(std::unexpected(user.error()));
   } else if (user->empty()) {
     checked_ = address;
   } else {

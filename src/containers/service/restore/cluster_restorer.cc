@@ -23,7 +23,7 @@ ports::Task<core::Result<std::optional<Item>>> find_present(AdminClient& client,
   auto present = co_await client.get<Item>(std::move(target));
   if (present) co_return std::optional<Item>(std::move(*present));
   if (present.error().code == Errc::not_found) co_return std::nullopt;
-  co_return tl::unexpected(present.error());
+  co_return std::unexpected(present.error());
 }
 
 std::string restored_setting_text(const ApiJson& value) {
@@ -227,7 +227,7 @@ ports::Task<core::Result<void>> ClusterRestorer::send_settings(const RestoreStep
   const auto done = co_await client_.put<IgnoredFields>(step.target, step.body);
   if (done) co_return core::Result<void>();
   if (done.error().code != Errc::invalid || !step.body.contains("range"))
-    co_return tl::unexpected(done.error());
+    co_return std::unexpected(done.error());
   // Other hosts may have routes in the saved range. The stacks work with any range.
   ApiJson rest = step.body;
   rest.erase("range");

@@ -192,7 +192,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   const auto prepared = co_await put_files(view, std::move(place), image.user);
   if (!prepared) {
     co_await forget(start);
-    co_return tl::unexpected(prepared.error());
+    co_return std::unexpected(prepared.error());
   }
   ports::ContainerConfig config =
       container_config(stack, instance_spec(*view, instance), *prepared);
@@ -202,7 +202,7 @@ Task<Result<void>> EngineSteps::act(container::MakeContainer step) {
   if (id) co_return Result<void>();
   const bool may_be_there = id.error().code == Errc::unknown;
   if (!may_be_there) co_await forget(start);
-  co_return tl::unexpected(id.error());
+  co_return std::unexpected(id.error());
 }
 
 Task<Result<std::string>> EngineSteps::create(ports::ContainerConfig config) {

@@ -55,7 +55,7 @@ Task<Result<void>> ImagePrefetch::obtain(ImageRequest request) {
   }
   const auto image = co_await ports_.engine.inspect_image(request.image);
   if (image) co_return Result<void>();
-  if (image.error().code != core::Errc::not_found) co_return tl::unexpected(image.error());
+  if (image.error().code != core::Errc::not_found) co_return std::unexpected(image.error());
   co_return core::fail(
       core::Errc::not_found,
       fmt::format("image {} is not on the node, and pull_policy is never", request.image));

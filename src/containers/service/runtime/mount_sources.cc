@@ -260,7 +260,7 @@ Task<Result<void>> MountSources::copy_from_image(Seed from, std::string director
   const auto id = co_await ports_.engine.create(std::move(config));
   if (id) CO_TRY_VOID(co_await ports_.engine.remove(*id));
   auto removed = co_await ports_.engine.remove_view(view.name);
-  if (!id) co_return tl::unexpected(id.error());
+  if (!id) co_return std::unexpected(id.error());
   co_return removed;
 }
 

@@ -58,7 +58,7 @@ Task<bool> Reconciler::list_containers() {
   auto seen = co_await ports_.engine.list(container::kClusterLabel, cluster_);
   if (seen) {
     const auto known = co_await steps_.endings().look(*seen);
-    if (!known) seen = tl::unexpected(known.error());
+    if (!known) seen = std::unexpected(known.error());
   }
   engine_answers_ = seen.has_value();
   if (seen) {

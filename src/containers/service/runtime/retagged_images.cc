@@ -24,7 +24,7 @@ ports::Task<core::Result<container::Words>> find_retagged_services(ports::Contai
     if (!ids.contains(service.image)) {
       const auto image = co_await engine.inspect_image(service.image);
       if (!image && image.error().code != core::Errc::not_found)
-        co_return tl::unexpected(image.error());
+        co_return std::unexpected(image.error());
       ids[service.image] = image ? image->id : "";
     }
     const std::string& id = ids.at(service.image);

@@ -57,7 +57,7 @@ Task<Result<void>> keep_on_voter(UploadContext context, KeepOrder order) {
       const auto response =
           co_await context.requests.call(order.voter, request, order.deadline - timers.now());
       if (response) break;
-      if (attempt == kMaxKeepAttempts) co_return tl::unexpected(response.error());
+      if (attempt == kMaxKeepAttempts) co_return std::unexpected(response.error());
       co_await timers.sleep_until(timers.now() + kKeepAttemptPause);
     }
   }

@@ -121,7 +121,7 @@ Task<Result<StorageStates>> LocalVolumes::inspect_here(std::vector<Storage> stor
   StorageStates states;
   for (const auto& entry : by_drive) {
     auto found = co_await ports_.data->inspect(entry.second);
-    if (!found && entry.first.empty()) co_return tl::unexpected(found.error());
+    if (!found && entry.first.empty()) co_return std::unexpected(found.error());
     for (std::size_t i = 0; found && i < found->size(); ++i) {
       states[entry.second[i]] = std::move((*found)[i]);
     }

@@ -63,7 +63,7 @@ ports::Task<core::Result<std::unique_ptr<ports::Wal>>> ChainStore::create(ports:
 ports::Task<core::Result<std::optional<ports::WalOrigin>>> ChainStore::origin(core::Life life) {
   const auto walk = co_await follow(life);
   if (!walk && walk.error().code == Errc::not_found) co_return std::optional<ports::WalOrigin>();
-  if (!walk) co_return tl::unexpected<core::Error>(walk.error());
+  if (!walk) co_return std::unexpected<core::Error>(walk.error());
   if (walk->is_removed) co_return std::optional<ports::WalOrigin>();
   co_return std::optional(walk->origin);
 }
@@ -107,7 +107,7 @@ ports::Task<core::Result<void>> ChainStore::take_over_complete(core::Life ended,
     if (chain && chain->length() < length) {
       const std::string place = fmt::format("{} before object {}", url(),
                                             chain_name(owner_of(ended), chain->next_number));
-      co_return tl::unexpected(ports::truncated_wal(ended, place, chain->length(), length));
+      co_return std::unexpected(ports::truncated_wal(ended, place, chain->length(), length));
     }
     if (chain && chain->is_sealed) {
       sealed_[ended] = std::make_shared<const Chain>(std::move(*chain));
@@ -132,10 +132,10 @@ ports::Task<core::Result<void>> ChainStore::take_over_complete(core::Life ended,
     const bool is_passing =
         is_overtaken || error.code == Errc::unavailable || error.code == Errc::unknown;
     // What is damaged or missing stays as it is: whoever mends it finds the chain as it was.
-    if (!is_passing) co_return tl::unexpected<core::Error>(error);
+    if (!is_passing) co_return std::unexpected<core::Error>(error);
     if (is_overtaken) co_await seal_ahead(ended, *walk);
     if (error.code == Errc::conflict) continue;
-    if (backoff.has_given_up(timers_.now())) co_return tl::unexpected<core::Error>(error);
+    if (backoff.has_given_up(timers_.now())) co_return std::unexpected<core::Error>(error);
     co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
   }
 }
@@ -221,7 +221,7 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> ChainStore::read_record
                      fmt::format("WAL object {} is missing; restore it from a backup",
                                  chain_name(owner_of(ended), wanted[i].number)));
     }
-    if (!read[i]) co_return tl::unexpected<core::Error>(read[i].error());
+    if (!read[i]) co_return std::unexpected<core::Error>(read[i].error());
     records.push_back(record_of(owner_of(ended), wanted[i], *read[i]));
   }
   co_return records;

@@ -97,7 +97,7 @@ ports::Task<core::Result<ports::WalRecord>> ChainWal::append(std::vector<core::B
   const bool failed = has_failed(header.sequence);
   const std::optional<Failure> failure = failure_;
   turn.end();
-  if (failed) co_return tl::unexpected<core::Error>(failure->error);
+  if (failed) co_return std::unexpected<core::Error>(failure->error);
   ports::WalRecord record;
   record.sequence = header.sequence;
   record.location = ports::WalLocation{header.number, kChainHeader, header.length};
@@ -160,7 +160,7 @@ ports::Task<std::optional<ChainWal::Outcome>> ChainWal::look(const Pending& pend
       Errc::fenced,
       fmt::format("WAL object {} {}: another node has taken over this WAL", pending.name,
                   is_seal ? "seals the WAL" : "was written by another process")};
-  co_return std::optional<Outcome>(Outcome(tl::unexpected<core::Error>(std::move(fenced))));
+  co_return std::optional<Outcome>(Outcome(std::unexpected<core::Error>(std::move(fenced))));
 }
 
 void ChainWal::leave(const ChainHeader& header) {

@@ -71,7 +71,7 @@ ports::Task<core::Result<void>> ChainWalk::read_origin(Chain& chain) {
             "WAL object {} is missing although {} exists; restore the missing object from a backup",
             name, chain_name(owner_, sizes_.begin()->first)));
   }
-  if (!bytes) co_return tl::unexpected<core::Error>(bytes.error());
+  if (!bytes) co_return std::unexpected<core::Error>(bytes.error());
   CO_TRY(chain.origin, check_chain_origin(owner_, bytes->view()));
   co_return core::Result<void>();
 }
@@ -91,7 +91,7 @@ ports::Task<core::Result<void>> ChainWalk::look_at_newest(Chain& chain) {
     const Header header = co_await header_of(at->first);
     if (!header) {
       if (header.error().code != Errc::corrupt)
-        co_return tl::unexpected<core::Error>(header.error());
+        co_return std::unexpected<core::Error>(header.error());
       error = header.error();
       looked += 1;
       continue;
@@ -106,7 +106,7 @@ ports::Task<core::Result<void>> ChainWalk::look_at_newest(Chain& chain) {
       looked += 1;
     }
   }
-  if (!found_one) co_return tl::unexpected<core::Error>(error);
+  if (!found_one) co_return std::unexpected<core::Error>(error);
   chain.first = newest.first;
   newest_ = newest;
   co_return core::Result<void>();
@@ -162,7 +162,7 @@ ports::Task<ChainWalk::Header> ChainWalk::read_whole(std::uint64_t number) {
       object ? check_header(number, object->view().substr(0, kChainHeader),
                             object->size() < size ? std::string_view()
                                                   : object->view().substr(size - kChainHeader))
-             : Header(tl::unexpected<core::Error>(object.error()));
+             : Header(std::unexpected<core::Error>(object.error()));
   const bool is_kept = header && header->kind == ChainKind::record;
   if (is_kept) {
     objects_.insert_or_assign(number, *object);

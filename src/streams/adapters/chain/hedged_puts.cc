@@ -71,7 +71,7 @@ ports::Task<core::Result<void>> HedgedPuts::race(Races::iterator entry) {
   }
   while (!race->decided && race->running > 0) co_await race->changed.wait();
   const core::Result<void> outcome =
-      race->decided ? *race->decided : tl::unexpected<core::Error>(*race->failure);
+      race->decided ? *race->decided : std::unexpected<core::Error>(*race->failure);
   races_.erase(entry);
   co_return outcome;
 }

@@ -30,7 +30,7 @@ std::optional<core::Life> life_in(std::string_view path) {
   return core::Life{core::NodeId{*node}, core::Epoch{*epoch}};
 }
 
-tl::unexpected<core::Error> epoch_in_use(const std::string& name, core::Life life) {
+std::unexpected<core::Error> epoch_in_use(const std::string& name, core::Life life) {
   return fail(Errc::conflict,
               fmt::format("WAL {} already exists: node {} has used this epoch before", name,
                           raw(life.node)));
@@ -60,7 +60,7 @@ ports::Task<core::Result<void>> WalFolders::put_until_clear(std::string name, st
     const bool is_passing =
         put.error().code == Errc::unavailable || put.error().code == Errc::unknown;
     if (!is_passing || backoff.has_given_up(timers_.now()))
-      co_return tl::unexpected<core::Error>(put.error());
+      co_return std::unexpected<core::Error>(put.error());
     co_await timers_.sleep_until(timers_.now() + backoff.next(random_));
   }
 }

@@ -58,11 +58,11 @@ core::Result<std::unique_ptr<FileStore>> FileStore::open(std::string root, std::
   while (root.size() > 1 && root.ends_with('/')) root.pop_back();
   std::unique_ptr<FileStore> store(new FileStore(std::move(root), threads));
   if (const int error = make_directories(store->temporary_); error != 0) {
-    return tl::unexpected(store->failure("cannot create", store->temporary_, error));
+    return std::unexpected(store->failure("cannot create", store->temporary_, error));
   }
   // What is on a disk that turned read-only can be read.
   if (::access(store->temporary_.c_str(), R_OK | W_OK | X_OK) != 0 && errno != EROFS) {
-    return tl::unexpected(store->failure("cannot write to", store->temporary_, errno));
+    return std::unexpected(store->failure("cannot write to", store->temporary_, errno));
   }
   store->clean();
   return store;
@@ -73,7 +73,7 @@ core::Result<std::unique_ptr<FileStore>> FileStore::open_as_found(std::string ro
   while (root.size() > 1 && root.ends_with('/')) root.pop_back();
   std::unique_ptr<FileStore> store(new FileStore(std::move(root), threads));
   if (::access(store->root_.c_str(), R_OK | X_OK) != 0) {
-    return tl::unexpected(store->failure("cannot read", store->root_, errno));
+    return std::unexpected(store->failure("cannot read", store->root_, errno));
   }
   store->temporary_ = store->root_;  // A copy may lack the empty folder; the root will do.
   return store;
@@ -172,7 +172,7 @@ core::Result<File> FileStore::make_temporary(std::string& path) const {
   for (;;) {
     path = fmt::format("{}/{}~{}", temporary_, kernel_, random_name());
     File file = File::open(path, O_WRONLY | O_CREAT | O_EXCL);
-    if (!file) return tl::unexpected(failure("cannot write to", temporary_, errno));
+    if (!file) return std::unexpected(failure("cannot write to", temporary_, errno));
     // Somebody who cleans up may have had the lock before us; then the file is gone.
     if (::flock(file.fd(), LOCK_EX) != 0) return file;  // Without locks age alone protects it.
     struct stat status {};
@@ -190,7 +190,7 @@ core::Result<File> FileStore::link_temporary(const std::string& source, std::str
   const int error = errno;
   core::Error refusal = failure("cannot link", source, error);
   if (error == EXDEV || error == EPERM || error == EOPNOTSUPP) refusal.code = Errc::invalid;
-  return tl::unexpected(std::move(refusal));
+  return std::unexpected(std::move(refusal));
 }
 
 core::Result<void> FileStore::write_temporary(const File& file, const std::string& path,
@@ -198,14 +198,14 @@ core::Result<void> FileStore::write_temporary(const File& file, const std::strin
   WriteSteps steps(parts);
   do {
     if (const int error = write_all(file.fd(), steps.next()); error != 0) {
-      return tl::unexpected(failure("cannot write", path, error));
+      return std::unexpected(failure("cannot write", path, error));
     }
     const auto began = std::chrono::steady_clock::now();
     if (::fdatasync(file.fd()) != 0) {
       // Nothing depends on the file yet, so a disk that finds out late that it is full is only
       // full.
       if (errno == ENOSPC || errno == EDQUOT)
-        return tl::unexpected(failure("cannot write", path, errno));
+        return std::unexpected(failure("cannot write", path, errno));
       die_of_disk("cannot sync", path, errno);
     }
     steps.on_synced(std::chrono::steady_clock::now() - began);
@@ -217,16 +217,16 @@ core::Result<void> FileStore::write_temporary(const File& file, const std::strin
 core::Result<void> FileStore::put(const std::string& name, const std::vector<core::Bytes>& parts,
                                   const std::string& source) {
   const std::string path = path_of(name);
-  if (has_vanished()) return tl::unexpected(failure("cannot write to", root_, ENOENT));
+  if (has_vanished()) return std::unexpected(failure("cannot write to", root_, ENOENT));
   const bool exists = ::access(path.c_str(), F_OK) == 0;
   if (const int made = exists ? 0 : make_parent(path); made != 0) {
-    return tl::unexpected(failure("cannot create the parent directory of", path, made));
+    return std::unexpected(failure("cannot create the parent directory of", path, made));
   }
   const Directory folder(parent_of(path));
   if (!folder) {
     const int error = errno;
     if (error == ENOENT) forget_folders();
-    return tl::unexpected(failure("cannot write to the parent directory of", path, error));
+    return std::unexpected(failure("cannot write to the parent directory of", path, error));
   }
   int error = EEXIST;
   if (!exists) {
@@ -240,7 +240,7 @@ core::Result<void> FileStore::put(const std::string& name, const std::vector<cor
     if (!written) return written;
   }
   if (error == ENOENT) forget_folders();
-  if (error != 0 && error != EEXIST) return tl::unexpected(failure("cannot link", path, error));
+  if (error != 0 && error != EEXIST) return std::unexpected(failure("cannot link", path, error));
   // Also if it exists: whoever made it may have died before this, and the caller may find that
   // the object is its own.
   folder.sync_or_die();
@@ -293,7 +293,7 @@ core::Result<ports::CheckedReads::Content> FileStore::gather(
     const std::string& name, const std::vector<Range>& ranges,
     const std::shared_ptr<char[]>& memory) const {
   const File file = File::open(path_of(name), O_RDONLY);
-  if (!file) return tl::unexpected(failure_to_read(name, errno));
+  if (!file) return std::unexpected(failure_to_read(name, errno));
   Content content;
   std::size_t filled = 0;
   for (std::size_t first = 0, end = 0; first < ranges.size(); first = end) {
@@ -304,7 +304,7 @@ core::Result<ports::CheckedReads::Content> FileStore::gather(
     }
     std::size_t got = 0;
     if (const int error = read_at(file.fd(), memory.get() + filled, length, position, got)) {
-      return tl::unexpected(failure_to_read(name, error));
+      return std::unexpected(failure_to_read(name, error));
     }
     std::string_view rest(memory.get() + filled, got);
     for (std::size_t i = first; i < end && ranges[i].length <= rest.size(); ++i) {
@@ -321,17 +321,17 @@ core::Result<ports::CheckedReads::Content> FileStore::gather(
 core::Result<core::Bytes> FileStore::get(const std::string& name, std::uint64_t position,
                                          std::uint64_t length) const {
   const File file = File::open(path_of(name), O_RDONLY);
-  if (!file) return tl::unexpected(failure_to_read(name, errno));
+  if (!file) return std::unexpected(failure_to_read(name, errno));
   struct stat status {};
-  if (::fstat(file.fd(), &status) != 0) return tl::unexpected(failure_to_read(name, errno));
-  if (!S_ISREG(status.st_mode)) return tl::unexpected(failure_to_read(name, EISDIR));
+  if (::fstat(file.fd(), &status) != 0) return std::unexpected(failure_to_read(name, errno));
+  if (!S_ISREG(status.st_mode)) return std::unexpected(failure_to_read(name, EISDIR));
   const auto size = static_cast<std::uint64_t>(status.st_size);
   if (position >= size) return core::Bytes();
   const auto wanted = static_cast<std::size_t>(std::min(length, size - position));
   const std::shared_ptr<char[]> block(new char[wanted]);
   std::size_t got = 0;
   if (const int error = read_at(file.fd(), block.get(), wanted, position, got); error != 0) {
-    return tl::unexpected(failure_to_read(name, error));
+    return std::unexpected(failure_to_read(name, error));
   }
   return core::Bytes(block, std::string_view(block.get(), got));
 }
@@ -346,8 +346,8 @@ ports::Task<core::Result<ports::ObjectInfo>> FileStore::head(std::string name) {
 core::Result<std::uint64_t> FileStore::size_of(const std::string& name) const {
   struct stat status {};
   if (::stat(path_of(name).c_str(), &status) != 0)
-    return tl::unexpected(failure_to_read(name, errno));
-  if (!S_ISREG(status.st_mode)) return tl::unexpected(failure_to_read(name, EISDIR));
+    return std::unexpected(failure_to_read(name, errno));
+  if (!S_ISREG(status.st_mode)) return std::unexpected(failure_to_read(name, EISDIR));
   return static_cast<std::uint64_t>(status.st_size);
 }
 
@@ -363,8 +363,9 @@ core::Result<std::vector<ports::ObjectInfo>> FileStore::list_now(const std::stri
   const std::string folder = slash == std::string::npos ? "" : prefix.substr(0, slash + 1);
   std::vector<ports::ObjectInfo> found;
   const int error = list_folder(folder, prefix, found);
-  if (error != 0) return tl::unexpected(failure("cannot list", path_of(folder), error));
-  if (found.empty() && has_vanished()) return tl::unexpected(failure("cannot list", root_, ENOENT));
+  if (error != 0) return std::unexpected(failure("cannot list", path_of(folder), error));
+  if (found.empty() && has_vanished())
+    return std::unexpected(failure("cannot list", root_, ENOENT));
   std::sort(found.begin(), found.end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });
   return found;
@@ -413,11 +414,11 @@ core::Result<void> FileStore::remove_now(const std::vector<std::string>& names) 
     const std::string path = path_of(name);
     const auto [at, is_new] = folders.try_emplace(parent_of(path), parent_of(path));
     if (is_new && !at->second && errno != ENOENT) {
-      return tl::unexpected(failure("cannot remove", path, errno));
+      return std::unexpected(failure("cannot remove", path, errno));
     }
     if (::unlink(path.c_str()) != 0) {
-      if (errno != ENOENT) return tl::unexpected(failure("cannot remove", path, errno));
-      if (has_vanished()) return tl::unexpected(failure("cannot remove", path, ENOENT));
+      if (errno != ENOENT) return std::unexpected(failure("cannot remove", path, errno));
+      if (has_vanished()) return std::unexpected(failure("cannot remove", path, ENOENT));
     }
   }
   // Callers forget the objects after this: they must not come back with a power cut.

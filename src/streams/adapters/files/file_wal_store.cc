@@ -53,7 +53,7 @@ core::Result<std::unique_ptr<WalSegmentWriter>> make_log(const std::string& maki
   core::Result<std::unique_ptr<WalSegmentWriter>> first = WalSegmentWriter::create(making, header);
   if (first) {
     if (auto made = create_front(making, owner); !made) {
-      first = tl::unexpected<core::Error>(std::move(made).error());
+      first = std::unexpected<core::Error>(std::move(made).error());
     }
   }
   if (!first) (void)clear(making);

@@ -34,8 +34,8 @@ void give_back(const WalSegmentReader& segment) {
                     static_cast<off_t>(segment.end() - segment.position()));
 }
 
-tl::unexpected<core::Error> missing(const std::string& directory, std::uint64_t number,
-                                    const std::string& because) {
+std::unexpected<core::Error> missing(const std::string& directory, std::uint64_t number,
+                                     const std::string& because) {
   return fail(
       Errc::corrupt,
       fmt::format("WAL segment {}/{} is missing, {}; restore the missing files from a backup",
@@ -73,12 +73,12 @@ core::Result<std::unique_ptr<WalLifeReader>> WalLifeReader::open(const std::stri
     if (segment) any = segment->header();
     if (!segment && i == 0) error = segment.error();
   }
-  if (!any) return tl::unexpected<core::Error>(std::move(error));
+  if (!any) return std::unexpected<core::Error>(std::move(error));
   std::unique_ptr<WalLifeReader> reader(new WalLifeReader(directory, owner, std::move(numbers),
                                                           *any, front.sequence, std::move(report),
                                                           is_only_looking));
   TRY_VOID(reader->find_damage());
-  if (reader->damage_ && !defers_damage) return tl::unexpected(*reader->damage_);
+  if (reader->damage_ && !defers_damage) return std::unexpected(*reader->damage_);
   return reader;
 }
 
@@ -90,7 +90,7 @@ core::Result<void> WalLifeReader::find_damage() {
     if (!segment) {
       damage_ = segment.error();
       if (!open_segment(i)) readable = i;  // This attempt accepts a short file.
-      if (readable == 0 || damage_->code != Errc::corrupt) return tl::unexpected(*damage_);
+      if (readable == 0 || damage_->code != Errc::corrupt) return std::unexpected(*damage_);
     } else if (readable < numbers_.size() && numbers_[readable] != numbers_[i] + 1) {
       damage_ = missing(directory_, numbers_[i] + 1,
                         fmt::format("although the later segment {} exists",
@@ -147,7 +147,7 @@ core::Result<std::vector<ports::WalRecord>> WalLifeReader::read(std::uint64_t fr
     if (stop != Stop::more) TRY_VOID(leave_segment(stop, found));
     std::erase_if(found, [from](const auto& record) { return record.sequence < from; });
   }
-  if (found.empty() && damage_) return tl::unexpected(*damage_);
+  if (found.empty() && damage_) return std::unexpected(*damage_);
   next_ = found.empty() ? from : found.back().sequence + 1;
   return found;
 }

@@ -62,7 +62,7 @@ core::Result<WalSegmentReader> WalSegmentReader::open(const std::string& path,
   return reader;
 }
 
-tl::unexpected<core::Error> WalSegmentReader::without_header() const {
+std::unexpected<core::Error> WalSegmentReader::without_header() const {
   return fail(Errc::corrupt,
               fmt::format("WAL segment {}: both copies of the header (at positions 0 and {}) are "
                           "corrupt or missing; restore the file from a backup",
@@ -113,7 +113,7 @@ core::Result<core::Bytes> WalSegmentReader::load_at(std::uint64_t position,
 
 /// It had its size when it was opened. What is not there must not be taken for zeros, nor for an
 /// end.
-tl::unexpected<core::Error> WalSegmentReader::cut_short(std::uint64_t at) const {
+std::unexpected<core::Error> WalSegmentReader::cut_short(std::uint64_t at) const {
   return fail(Errc::corrupt, fmt::format("WAL segment {} is truncated: it was created with {} "
                                          "bytes and now ends at {}; restore the file from a backup",
                                          path_, header_.size, at));

@@ -66,8 +66,8 @@ class WalSegmentReader {
   core::Result<void> check_header(const WalOwner& owner, std::uint64_t number) const;
 
   /// Of the room for records alone; load_at: of the file.
-  tl::unexpected<core::Error> without_header() const;
-  tl::unexpected<core::Error> cut_short(std::uint64_t at) const;
+  std::unexpected<core::Error> without_header() const;
+  std::unexpected<core::Error> cut_short(std::uint64_t at) const;
   core::Result<core::Bytes> load(std::uint64_t position, std::uint64_t length) const;
   core::Result<core::Bytes> load_at(std::uint64_t position, std::uint64_t length) const;
   core::Result<void> move_window(std::uint64_t position, std::uint64_t needed);

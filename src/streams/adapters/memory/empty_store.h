@@ -27,7 +27,7 @@ class EmptyStore final : public ports::ObjectStore {
   }
 
  private:
-  static tl::unexpected<core::Error> missing(const std::string& name) {
+  static std::unexpected<core::Error> missing(const std::string& name) {
     return core::fail(core::Errc::not_found, "object " + name + " does not exist");
   }
 };

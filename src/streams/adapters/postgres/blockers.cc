@@ -34,7 +34,7 @@ SqlResult<void> end_blockers(SqlSession& session, const std::string& table) {
       "AND a.wait_event_type = 'Client' AND l.pid <> pg_backend_pid() "
       "AND a.state_change < clock_timestamp() - $2 * interval '1 millisecond') AS stuck",
       {sql_text(session.place().schema), sql_number(kPatienceMs), sql_text(table)});
-  if (!ended) return tl::unexpected(ended.error());
+  if (!ended) return std::unexpected(ended.error());
   return {};
 }
 

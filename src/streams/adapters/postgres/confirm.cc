@@ -17,13 +17,13 @@ SqlResult<SqlRows> select_confirmed(SqlSession& session, const std::string& tabl
       "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep' "
       "AND starts_with(query, $1) AND state_change < clock_timestamp() - interval '3 seconds'",
       {sql_text(mark)});
-  if (!ended) return tl::unexpected(ended.error());
+  if (!ended) return std::unexpected(ended.error());
   auto rows = session.run(
       fmt::format("{} SELECT {}, (SELECT pg_logical_emit_message(true, 'clouduler', ''))::text "
                   "FROM {} WHERE {} AND {}",
                   mark, columns, table, condition, safely_written()),
       parameters);
-  if (rows && session.was_warned()) return tl::unexpected(unreplicated_commit());
+  if (rows && session.was_warned()) return std::unexpected(unreplicated_commit());
   return rows;
 }
 
@@ -31,7 +31,7 @@ SqlResult<bool> confirm(SqlSession& session, LogEnd end) {
   const auto rows =
       select_confirmed(session, session.place().table("log"), "idx", "idx = $1 AND checksum = $2",
                        {sql_number(core::raw(end.last)), sql_number(end.checksum)});
-  if (!rows) return tl::unexpected(rows.error());
+  if (!rows) return std::unexpected(rows.error());
   return rows->size() == 1;
 }
 

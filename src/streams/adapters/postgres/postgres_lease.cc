@@ -24,7 +24,7 @@ core::Result<SqlRows> PostgresLease::run(SqlUse use, const std::string& statemen
     rows = session_.run(statement, parameters);
   }
   if (rows) return std::move(*rows);
-  return tl::unexpected(error_of(rows.error(), use, "access the lease in", session_.place().name));
+  return std::unexpected(error_of(rows.error(), use, "access the lease in", session_.place().name));
 }
 
 /// $1 node, $2 epoch, $3 microseconds. The row is written in any case: only so does the statement
@@ -61,7 +61,7 @@ Task<core::Result<void>> PostgresLease::release(core::Life self) {
   auto work = [this, statement = std::move(statement), self]() -> core::Result<void> {
     const auto done =
         run(SqlUse::changes, statement, {sql_number(raw(self.node)), sql_number(raw(self.epoch))});
-    if (!done) return tl::unexpected(done.error());
+    if (!done) return std::unexpected(done.error());
     return {};
   };
   return thread_.run(std::move(work));

@@ -34,7 +34,7 @@ SqlResult<SqlRows> write(SqlSession& session, const std::string& statement,
     (void)end_blockers(session, kObjectTable);
     rows = session.run(statement, parameters);
   }
-  if (rows && session.was_warned()) return tl::unexpected(unreplicated_commit());
+  if (rows && session.was_warned()) return std::unexpected(unreplicated_commit());
   return rows;
 }
 
@@ -44,7 +44,7 @@ core::Result<SqlRows> look(SqlSession& session, const std::string& statement,
   if (rows) return std::move(*rows);
   const core::Error error =
       error_of(rows.error(), SqlUse::looks, "read an object in", session.place().name);
-  return tl::unexpected(refuses_access(rows.error()) ? ports::as_access_refusal(error) : error);
+  return std::unexpected(refuses_access(rows.error()) ? ports::as_access_refusal(error) : error);
 }
 
 /// Returns the name and size of each object that matches `condition`, once these are durable. A row
@@ -115,9 +115,9 @@ Task<core::Result<void>> PostgresStore::put_if_absent(std::string name,
     const auto done = write(session, statement, {sql_text(name), sql_bytes(std::move(payload))});
     if (done) return {};
     if (done.error().end == SqlEnd::raced) {
-      return tl::unexpected(error_for_taken_name(session, name));
+      return std::unexpected(error_for_taken_name(session, name));
     }
-    return tl::unexpected(
+    return std::unexpected(
         error_of(done.error(), SqlUse::changes, "create an object in", session.place().name));
   };
   co_return co_await puts_.run(std::move(work));
@@ -133,7 +133,7 @@ Task<core::Result<core::Bytes>> PostgresStore::get_range(std::string name, std::
     TRY(const SqlRows rows, look(session, statement,
                                  {sql_text(name), sql_number(std::min(position, kLargest) + 1),
                                   sql_number(std::min(length, kLargest))}));
-    if (rows.size() == 0) return tl::unexpected(not_there(name, session.place().name));
+    if (rows.size() == 0) return std::unexpected(not_there(name, session.place().name));
     return core::Bytes(std::string(rows.bytes(0, 0)));
   };
   co_return co_await looks_.run(std::move(work));
@@ -146,7 +146,7 @@ Task<core::Result<ObjectInfo>> PostgresStore::head(std::string name) {
   auto work = [statement = std::move(statement),
                name = std::move(name)](SqlSession& session) -> core::Result<ObjectInfo> {
     TRY(const SqlRows rows, look(session, statement, {sql_text(name)}));
-    if (rows.size() == 0) return tl::unexpected(not_there(name, session.place().name));
+    if (rows.size() == 0) return std::unexpected(not_there(name, session.place().name));
     return ObjectInfo{name, rows.number(0, 0)};
   };
   co_return co_await looks_.run(std::move(work));
@@ -158,7 +158,7 @@ Task<core::Result<std::vector<ObjectInfo>>> PostgresStore::list(std::string pref
     // '~' comes after every character that a name may have; the column is sorted by bytes.
     const auto rows = select_durable(session, "name >= $1 AND name < $1 || '~'", prefix);
     if (!rows) {
-      return tl::unexpected(
+      return std::unexpected(
           error_of(rows.error(), SqlUse::looks, "list objects in", session.place().name));
     }
     std::vector<ObjectInfo> found;
@@ -184,7 +184,7 @@ Task<core::Result<void>> PostgresStore::remove_all(std::vector<std::string> name
                names = std::move(names)](SqlSession& session) -> core::Result<void> {
     const auto done = write(session, statement, {sql_texts(names)});
     if (done) return {};
-    return tl::unexpected(
+    return std::unexpected(
         error_of(done.error(), SqlUse::changes, "remove objects in", session.place().name));
   };
   co_return co_await looks_.run(std::move(work));

@@ -25,7 +25,7 @@ core::Result<std::uint64_t> count_only_asynchronous_replicas(const PostgresPlace
   SqlSession session(place, kTimeout);
   const auto rows = session.run(kCount);
   if (rows) return rows->number(0, 0);
-  return tl::unexpected(error_of(rows.error(), SqlUse::looks, "list the replicas of", place.name));
+  return std::unexpected(error_of(rows.error(), SqlUse::looks, "list the replicas of", place.name));
 }
 
 }  // namespace adapters

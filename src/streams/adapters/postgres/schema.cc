@@ -71,10 +71,10 @@ SqlResult<std::uint64_t> version_of(const Tables& tables, SqlSession& session) {
   const auto there = session.run(
       "SELECT count(*) FROM pg_catalog.pg_tables WHERE schemaname = $1 AND tablename = $2",
       {sql_text(session.place().schema), sql_text(tables.format)});
-  if (!there) return tl::unexpected(there.error());
+  if (!there) return std::unexpected(there.error());
   if (there->number(0, 0) == 0) return std::uint64_t{0};
   const auto rows = session.run("SELECT version FROM " + session.place().table(tables.format));
-  if (!rows) return tl::unexpected(rows.error());
+  if (!rows) return std::unexpected(rows.error());
   return rows->size() == 0 ? 0 : rows->number(0, 0);
 }
 
@@ -85,12 +85,12 @@ core::Result<void> prepare(const Tables& tables, SqlSession& session) {
     const auto created = session.run_script(creation(tables, place.schema));
     // The name of a schema may be taken while we look: somebody else makes the tables then.
     if (!created && (created.error().end != SqlEnd::raced || tries == kMaxSchemaAttempts)) {
-      return tl::unexpected(refusal(tables, created.error(), session));
+      return std::unexpected(refusal(tables, created.error(), session));
     }
     version = version_of(tables, session);
     if (tries > kMaxSchemaAttempts) break;
   }
-  if (!version) return tl::unexpected(refusal(tables, version.error(), session));
+  if (!version) return std::unexpected(refusal(tables, version.error(), session));
   if (*version != tables.version) {
     return fail(Errc::invalid,
                 fmt::format("schema {} in PostgreSQL {} stores {} in format {}, but this build "
@@ -104,7 +104,7 @@ core::Result<void> prepare(const Tables& tables, SqlSession& session) {
 core::Result<bool> has_tables(const Tables& tables, const PostgresPlace& place) {
   SqlSession session(place, kTableSearchTimeout);
   const auto version = version_of(tables, session);
-  if (!version) return tl::unexpected(refusal(tables, version.error(), session));
+  if (!version) return std::unexpected(refusal(tables, version.error(), session));
   return *version != 0;
 }
 

@@ -127,7 +127,7 @@ SqlResult<void> SqlSession::connect() {
   if (!connection_ || PQstatus(connection_.get()) != CONNECTION_OK) {
     SqlError error{SqlEnd::not_sent, one_line(PQerrorMessage(connection_.get()))};
     disconnect();
-    return tl::unexpected(std::move(error));
+    return std::unexpected(std::move(error));
   }
   PQsetNoticeReceiver(connection_.get(), note_warning, was_warned_.get());
   PQsetnonblocking(connection_.get(), 1);
@@ -144,7 +144,7 @@ SqlResult<void> SqlSession::judge_server() {
       "(current_setting('transaction_read_only') = 'on')::int::bigint");
   if (!rows) {
     disconnect();
-    return tl::unexpected(SqlError{SqlEnd::not_sent, rows.error().text});
+    return std::unexpected(SqlError{SqlEnd::not_sent, rows.error().text});
   }
   const std::string waiver =
       ", or add assume_durable=on to the URL if the service's storage makes commits durable "
@@ -166,11 +166,11 @@ SqlResult<void> SqlSession::judge_server() {
   }
   if (!complaint.empty()) {
     disconnect();
-    return tl::unexpected(SqlError{SqlEnd::unfit, std::move(complaint)});
+    return std::unexpected(SqlError{SqlEnd::unfit, std::move(complaint)});
   }
   if (rows->number(0, 5) != 0 && !place_.is_inspected) {
     leave_read_only_server();
-    return tl::unexpected(SqlError{SqlEnd::not_sent, kReadOnly});
+    return std::unexpected(SqlError{SqlEnd::not_sent, kReadOnly});
   }
   has_logged_read_only_ = false;
   is_pooled_ = rows->number(0, 4) != static_cast<std::uint64_t>(PQbackendPID(connection_.get()));
@@ -191,14 +191,14 @@ SqlResult<void> SqlSession::ready() {
   }
   // On a new connection, the remaining statements would commit without the earlier ones.
   if (is_in_transaction && !connection_) {
-    return tl::unexpected(SqlError{SqlEnd::not_sent, "the connection ended during a transaction"});
+    return std::unexpected(SqlError{SqlEnd::not_sent, "the connection ended during a transaction"});
   }
   return connect();
 }
 
 SqlResult<SqlRows> SqlSession::run(const std::string& statement,
                                    const std::vector<SqlParameter>& parameters) {
-  if (auto usable = ready(); !usable) return tl::unexpected(std::move(usable.error()));
+  if (auto usable = ready(); !usable) return std::unexpected(std::move(usable.error()));
   std::vector<Oid> types;
   std::vector<const char*> values;
   std::vector<int> lengths;
@@ -211,15 +211,15 @@ SqlResult<SqlRows> SqlSession::run(const std::string& statement,
   if (PQsendQueryParams(connection_.get(), statement.c_str(), static_cast<int>(parameters.size()),
                         types.data(), values.data(), lengths.data(), formats.data(),
                         kBinary) == 0) {
-    return tl::unexpected(lose(first_line(PQerrorMessage(connection_.get()))));
+    return std::unexpected(lose(first_line(PQerrorMessage(connection_.get()))));
   }
   return finish();
 }
 
 SqlResult<SqlRows> SqlSession::run_script(const std::string& statements) {
-  if (auto usable = ready(); !usable) return tl::unexpected(std::move(usable.error()));
+  if (auto usable = ready(); !usable) return std::unexpected(std::move(usable.error()));
   if (PQsendQuery(connection_.get(), statements.c_str()) == 0) {
-    return tl::unexpected(lose(first_line(PQerrorMessage(connection_.get()))));
+    return std::unexpected(lose(first_line(PQerrorMessage(connection_.get()))));
   }
   return finish();
 }
@@ -243,11 +243,11 @@ SqlResult<SqlRows> SqlSession::finish() {
   pg_conn* connection = connection_.get();
   for (int unsent = 1; unsent != 0;) {
     unsent = PQflush(connection);
-    if (unsent < 0) return tl::unexpected(lose(first_line(PQerrorMessage(connection))));
+    if (unsent < 0) return std::unexpected(lose(first_line(PQerrorMessage(connection))));
     if (unsent == 0) break;
-    if (!wait_for_socket(true, deadline)) return tl::unexpected(too_late());
+    if (!wait_for_socket(true, deadline)) return std::unexpected(too_late());
     if (PQconsumeInput(connection) == 0) {
-      return tl::unexpected(lose(first_line(PQerrorMessage(connection))));
+      return std::unexpected(lose(first_line(PQerrorMessage(connection))));
     }
   }
   std::optional<SqlRows> last;
@@ -255,7 +255,7 @@ SqlResult<SqlRows> SqlSession::finish() {
   bool is_read_only = false;
   for (;;) {
     while (PQisBusy(connection) != 0) {
-      if (!wait_for_socket(false, deadline)) return tl::unexpected(too_late());
+      if (!wait_for_socket(false, deadline)) return std::unexpected(too_late());
       if (PQconsumeInput(connection) == 0) break;  // The result says what is wrong.
     }
     PGresult* result = PQgetResult(connection);
@@ -275,15 +275,15 @@ SqlResult<SqlRows> SqlSession::finish() {
   if (is_read_only || has_become_read_only()) {
     leave_read_only_server();
     // A read may be outdated. A write may have committed just before the change.
-    return tl::unexpected(failure.value_or(SqlError{SqlEnd::lost, kReadOnly}));
+    return std::unexpected(failure.value_or(SqlError{SqlEnd::lost, kReadOnly}));
   }
   if (failure) {
     // A server that ends the connection may have an error of its own to say before.
     if (PQstatus(connection) != CONNECTION_OK) failure->end = SqlEnd::lost;
     if (failure->end == SqlEnd::lost) disconnect();
-    return tl::unexpected(std::move(*failure));
+    return std::unexpected(std::move(*failure));
   }
-  if (!last) return tl::unexpected(lose("the server returned no result"));
+  if (!last) return std::unexpected(lose("the server returned no result"));
   return std::move(*last);
 }
 

@@ -1,11 +1,11 @@
 #pragma once
 
 #include <chrono>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "streams/adapters/postgres/parameter.h"
@@ -35,7 +35,7 @@ class SqlRows {
 };
 
 template <class T>
-using SqlResult = tl::expected<T, SqlError>;
+using SqlResult = std::expected<T, SqlError>;
 
 /// One connection to PostgreSQL, made when it is first needed and again after it was lost. Blocks,
 /// at most about `patience` for each statement and a few seconds to connect; one thread at a time.

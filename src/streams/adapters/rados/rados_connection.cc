@@ -22,12 +22,12 @@ std::string errno_text(int result) {
   return std::generic_category().message(-result);
 }
 
-tl::unexpected<core::Error> rados_refusal(Errc code, std::string problem, std::string remedy) {
-  return tl::unexpected(
+std::unexpected<core::Error> rados_refusal(Errc code, std::string problem, std::string remedy) {
+  return std::unexpected(
       ports::as_access_refusal(core::fail(code, std::move(problem), std::move(remedy)).value()));
 }
 
-tl::unexpected<core::Error> connect_failure(const RadosUrl& url, int result) {
+std::unexpected<core::Error> connect_failure(const RadosUrl& url, int result) {
   const std::string problem = fmt::format("cannot connect to Ceph as client.{}", url.user);
   if (result == -ETIMEDOUT) {  // librados also waits in vain if it has found no key.
     return core::fail(Errc::unavailable, problem + ": no monitor responds, or the key is missing",
@@ -67,7 +67,7 @@ core::Result<void> RadosConnection::configure(const RadosUrl& url, std::chrono::
 core::Result<std::shared_ptr<RadosConnection>> RadosConnection::open(const RadosUrl& url,
                                                                      std::chrono::seconds timeout) {
   const core::Result<Librados>& rados = load_librados();
-  if (!rados) return tl::unexpected(rados.error());
+  if (!rados) return std::unexpected(rados.error());
   auto opened = std::make_shared<RadosConnection>(*rados);
   if (const int created = rados->create(&opened->cluster_, url.user.c_str()); created < 0) {
     return connect_failure(url, created);

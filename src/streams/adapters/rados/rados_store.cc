@@ -59,7 +59,7 @@ core::Result<std::shared_ptr<RadosConnection>> RadosStore::connect() {
   const std::lock_guard lock(mutex_);
   if (connection_) return connection_;
   if (std::chrono::steady_clock::now() < connect_failed_at_ + kReconnectPause) {
-    return tl::unexpected(connect_failure_);
+    return std::unexpected(connect_failure_);
   }
   auto opened = RadosConnection::open(url_, timeout_);
   if (opened) return connection_ = *opened;
@@ -105,7 +105,7 @@ core::Result<void> RadosStore::send(Access access, const std::string& name,
     const std::lock_guard lock(mutex_);
     if (connection_ == connection) connection_.reset();
   }
-  return tl::unexpected(error_of(access, name, result));
+  return std::unexpected(error_of(access, name, result));
 }
 
 ports::Task<core::Result<void>> RadosStore::put_if_absent(std::string name,
@@ -199,7 +199,7 @@ ports::Task<core::Result<std::vector<ports::ObjectInfo>>> RadosStore::list(std::
   std::vector<Found> found = co_await ports::side_by_side<Found>(names.size(), kSizesAtOnce, one);
   std::vector<ports::ObjectInfo> objects;
   for (Found& info : found) {
-    if (!info && info.error().code != Errc::not_found) co_return tl::unexpected(info.error());
+    if (!info && info.error().code != Errc::not_found) co_return std::unexpected(info.error());
     if (info) objects.push_back(std::move(*info));
   }
   co_return objects;

@@ -16,7 +16,7 @@ bool is_rados_word(std::string_view text, std::string_view punctuation, std::siz
   return !text.empty() && text.size() <= max_size && std::ranges::all_of(text, is_allowed);
 }
 
-tl::unexpected<core::Error> invalid_rados_url(const char* rule) {
+std::unexpected<core::Error> invalid_rados_url(const char* rule) {
   return core::fail(core::Errc::invalid, rule);
 }
 

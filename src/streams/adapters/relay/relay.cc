@@ -204,7 +204,7 @@ ports::Task<core::Result<void>> HttpRelay::pass_back(ports::HttpExchange& exchan
   bool has_begun = false;
   for (;;) {
     auto piece = co_await from.read_some();
-    if (!piece && !has_begun) co_return tl::unexpected<core::Error>(piece.error());
+    if (!piece && !has_begun) co_return std::unexpected<core::Error>(piece.error());
     if (!piece) {
       exchange.abort();
       co_return core::Result<void>{};

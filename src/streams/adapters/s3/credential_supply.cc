@@ -17,7 +17,7 @@ ports::Task<core::Result<Credentials>> CredentialSupply::get() {
   if (!cache_) co_return fixed_;
   while (true) {
     CredentialCache::State state = cache_->state();
-    if (state.attempts > 0) co_return state.credentials.map_error(ports::as_access_refusal);
+    if (state.attempts > 0) co_return state.credentials.transform_error(ports::as_access_refusal);
     co_await timers_.sleep_until(timers_.now() + kCachePollInterval);
   }
 }

@@ -156,7 +156,7 @@ ports::Task<core::Result<std::size_t>> abort_abandoned(Client& client, std::stri
   request.most_answer = kLargestAnswer;
   CO_TRY(const Reply reply, co_await client.send(std::move(request)));
   if (reply.meaning != Meaning::done) {
-    co_return tl::unexpected<core::Error>(client.error_of(reply, prefix));
+    co_return std::unexpected<core::Error>(client.error_of(reply, prefix));
   }
   CO_TRY(const auto uploads, parse_started_uploads(reply.answer.body));
   const std::time_t now = reply.answer.date_sec();

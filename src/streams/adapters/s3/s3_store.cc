@@ -51,7 +51,7 @@ ports::Task<core::Result<void>> S3Store::check_bucket() {
   const bool is_absent = reply.meaning == Meaning::absent;
   if (is_absent) error.context += "; check that the bucket exists";
   if (is_absent || reply.meaning == Meaning::refused) error.code = Errc::invalid;
-  co_return tl::unexpected<core::Error>(std::move(error));
+  co_return std::unexpected<core::Error>(std::move(error));
 }
 
 ports::Task<core::Result<std::optional<core::WallMs>>> S3Store::read_clock() {
@@ -155,7 +155,7 @@ ports::Task<core::Result<void>> S3Store::settle(std::string key, std::string tok
   reply.is_ambiguous = true;
   if (reply.meaning == Meaning::exists) reply.meaning = Meaning::unclear;
   core::Error error = client_.error_of(reply, key);
-  co_return tl::unexpected<core::Error>(std::move(error));
+  co_return std::unexpected<core::Error>(std::move(error));
 }
 
 // ---- read --------------------------------------------------------------------------------------
@@ -193,7 +193,7 @@ ports::Task<core::Result<ports::ObjectInfo>> S3Store::head(std::string name) {
   if (reply.meaning != Meaning::done) {
     core::Error error = client_.error_of(reply, key);
     if (error.code == Errc::unknown) error.code = Errc::unavailable;  // Nothing can happen.
-    co_return tl::unexpected<core::Error>(std::move(error));
+    co_return std::unexpected<core::Error>(std::move(error));
   }
   const auto size = core::parse_number<std::uint64_t>(reply.answer.header("content-length"));
   if (!size) {
@@ -227,7 +227,7 @@ ports::Task<core::Result<core::Bytes>> S3Store::get_range(std::string name, std:
   if (reply.meaning != Meaning::done) {
     core::Error error = client_.error_of(reply, key);
     if (error.code == Errc::unknown) error.code = Errc::unavailable;  // Nothing can happen.
-    co_return tl::unexpected<core::Error>(std::move(error));
+    co_return std::unexpected<core::Error>(std::move(error));
   }
   const std::uint64_t received = reply.answer.body.size();
   const auto range = s3::parse_content_range(reply.answer.header("content-range"));
@@ -257,7 +257,7 @@ ports::Task<core::Result<void>> S3Store::list_page(std::string prefix, std::stri
   if (reply.meaning != Meaning::done) {
     core::Error error = client_.error_of(reply, ours + prefix);
     error.code = Errc::unavailable;  // Nothing can happen, and a list is never absent.
-    co_return tl::unexpected<core::Error>(std::move(error));
+    co_return std::unexpected<core::Error>(std::move(error));
   }
   CO_TRY(s3::ListPage page, s3::parse_list_page(reply.answer.body));
   for (s3::ListedKey& listed : page.keys) {

@@ -49,8 +49,8 @@ class S3Store final : public ports::ObjectStore {
 
  private:
   std::string key_of(const std::string& name) const { return client_.place().prefix + name; }
-  tl::unexpected<core::Error> failure(const s3::Reply& reply, const std::string& key) const {
-    return tl::unexpected<core::Error>(client_.error_of(reply, key));
+  std::unexpected<core::Error> failure(const s3::Reply& reply, const std::string& key) const {
+    return std::unexpected<core::Error>(client_.error_of(reply, key));
   }
   ports::Task<core::Result<s3::Reply>> put_whole(std::string key, s3::Fields headers,
                                                  std::vector<core::Bytes> parts);

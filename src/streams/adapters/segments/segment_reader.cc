@@ -32,7 +32,7 @@ std::optional<std::uint64_t> highest_segment(const WalOwner& owner,
 ports::Task<core::Result<bool>> SegmentReader::is_removed() {
   const auto marker = co_await store_.head(chain_folder(owner_) + "removed");
   if (marker || marker.error().code == Errc::not_found) co_return marker.has_value();
-  co_return tl::unexpected(marker.error());
+  co_return std::unexpected(marker.error());
 }
 
 ports::Task<core::Result<std::optional<std::uint64_t>>> SegmentReader::size_of(
@@ -40,7 +40,7 @@ ports::Task<core::Result<std::optional<std::uint64_t>>> SegmentReader::size_of(
   const auto found = co_await store_.head(chain_name(owner_, number));
   if (found) co_return std::optional(found->size);
   if (found.error().code == Errc::not_found) co_return std::optional<std::uint64_t>();
-  co_return tl::unexpected(found.error());
+  co_return std::unexpected(found.error());
 }
 
 ports::Task<core::Result<std::optional<core::Bytes>>> SegmentReader::load(std::uint64_t number) {
@@ -115,7 +115,7 @@ ports::Task<core::Result<std::vector<ports::WalRecord>>> SegmentReader::read(Seg
   CO_TRY(Segment segment, co_await read_segment(start));
   if (!segment.records.empty()) co_return std::move(segment.records);
   core::Error error = co_await explain_missing(segment.next);
-  co_return tl::unexpected(std::move(error));
+  co_return std::unexpected(std::move(error));
 }
 
 /// Extends the index from `index.end`.
@@ -157,7 +157,7 @@ ports::Task<core::Result<SegmentIndex>> SegmentReader::walk(Visitor visit,
   // The WAL also seems to end at a segment that its writer has just trimmed.
   core::Error error = co_await explain_missing(index.end.number);
   if (error.code == Errc::corrupt && !lacks_segment) co_return index;
-  co_return tl::unexpected(std::move(error));
+  co_return std::unexpected(std::move(error));
 }
 
 }  // namespace adapters

@@ -35,7 +35,7 @@ std::vector<std::vector<core::Bytes>> split_into_pieces(const std::vector<core::
 }  // namespace
 
 ports::Task<core::Result<ports::WalRecord>> SegmentWal::append(std::vector<core::Bytes> parts) {
-  if (fenced_) co_return tl::unexpected<core::Error>(*fenced_);
+  if (fenced_) co_return std::unexpected<core::Error>(*fenced_);
   if (std::exchange(is_appending_, true)) {
     co_return core::fail(Errc::fenced,
                          "the WAL accepts no more writes because an append to it was cancelled");
@@ -84,7 +84,7 @@ ports::Task<core::Result<void>> SegmentWal::write_until_known(ports::SegmentWrit
       fenced_.emplace(Errc::fenced, fmt::format("WAL object {} is sealed or deleted: another node "
                                                 "has taken over this WAL",
                                                 write.name));
-      co_return tl::unexpected<core::Error>(*fenced_);
+      co_return std::unexpected<core::Error>(*fenced_);
     }
     has_begun = has_begun || code == Errc::unknown;
     const bool may_pass = code == Errc::unavailable && !backoff.has_given_up(timers_.now());

@@ -80,7 +80,7 @@ ports::Task<core::Result<std::optional<ports::WalOrigin>>> SegmentWalStore::orig
   const auto index = co_await reader.read_origin();
   if (index) co_return std::optional(index->origin);
   if (index.error().code == Errc::not_found) co_return std::optional<ports::WalOrigin>();
-  co_return tl::unexpected(index.error());
+  co_return std::unexpected(index.error());
 }
 
 ports::Task<core::Result<SegmentIndex>> SegmentWalStore::walk(core::Life life) {
@@ -112,7 +112,7 @@ ports::Task<core::Result<void>> SegmentWalStore::seal_complete(core::Life ended,
   if (!index.is_removed && index.end.sequence < length) {
     const std::string place =
         fmt::format("{} before object {}", url(), chain_name(owner_of(ended), index.end.number));
-    co_return tl::unexpected(ports::truncated_wal(ended, place, index.end.sequence, length));
+    co_return std::unexpected(ports::truncated_wal(ended, place, index.end.sequence, length));
   }
   if (!index.is_sealed) {
     const SegmentStart last = index.starts.empty() ? index.front : index.starts.back();

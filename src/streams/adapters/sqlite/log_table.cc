@@ -120,7 +120,7 @@ core::Result<void> LogTable::replace_older(std::string path, const ports::LogSna
     allow_checkpoint_on_close(*database);
     return {};
   } catch (const SQLite::Exception& error) {
-    return tl::unexpected(table.error_of("convert", error));
+    return std::unexpected(table.error_of("convert", error));
   }
 }
 
@@ -143,7 +143,7 @@ core::Result<void> LogTable::connect() {
       return {};
     }
     if (error.getErrorCode() == SQLITE_CANTOPEN) result.code = Errc::invalid;
-    return tl::unexpected(std::move(result));
+    return std::unexpected(std::move(result));
   }
 }
 
@@ -246,7 +246,7 @@ auto LogTable::guarded(const char* doing, Function work) -> decltype(work()) {
     core::Error result = error_of(doing, error);
     const bool is_file = path_ != ":memory:";
     if (is_file && spoils_connection(error.getErrorCode())) database_.reset();
-    return tl::unexpected(std::move(result));
+    return std::unexpected(std::move(result));
   }
 }
 
@@ -290,7 +290,7 @@ core::Result<core::Index> LogTable::write(const std::vector<std::string>& batch,
                                           ports::LogSpace space) {
   if (unwritable_) database_.reset();  // It may be writable by now.
   return guarded("append to", [&]() -> core::Result<core::Index> {
-    if (unwritable_) return tl::unexpected(*unwritable_);
+    if (unwritable_) return std::unexpected(*unwritable_);
     if (space == ports::LogSpace::ordinary && !has_reserve()) fill_reserve();
     SQLite::Transaction transaction(*database_, SQLite::TransactionBehavior::IMMEDIATE);
     SQLite::Statement insert(*database_, "INSERT INTO log VALUES (?, ?, ?)");
@@ -357,7 +357,7 @@ core::Result<std::optional<ports::LogSnapshot>> LogTable::load_snapshot() {
 
 core::Result<void> LogTable::store_snapshot(const ports::LogSnapshot& snapshot) {
   return guarded("store a snapshot of", [&]() -> core::Result<void> {
-    if (unwritable_) return tl::unexpected(*unwritable_);
+    if (unwritable_) return std::unexpected(*unwritable_);
     if (!held_.empty()) {
       return core::fail(Errc::unavailable,
                         fmt::format("cannot store a snapshot of the command log {}: some entries "
@@ -374,7 +374,7 @@ core::Result<void> LogTable::store_snapshot(const ports::LogSnapshot& snapshot) 
 
 core::Result<bool> LogTable::truncate(core::Index upto, std::size_t limit) {
   return guarded("truncate", [&]() -> core::Result<bool> {
-    if (unwritable_) return tl::unexpected(*unwritable_);
+    if (unwritable_) return std::unexpected(*unwritable_);
     SQLite::Transaction transaction(*database_, SQLite::TransactionBehavior::IMMEDIATE);
     SQLite::Statement snapshot(*database_, "SELECT idx FROM snapshot");
     const bool is_stored = snapshot.executeStep();
@@ -399,7 +399,7 @@ core::Result<bool> LogTable::truncate(core::Index upto, std::size_t limit) {
 
 core::Result<void> LogTable::replace(const ports::LogSnapshot& snapshot) {
   return guarded("replace", [&]() -> core::Result<void> {
-    if (unwritable_) return tl::unexpected(*unwritable_);
+    if (unwritable_) return std::unexpected(*unwritable_);
     if (last() >= snapshot.index) {
       return core::fail(Errc::conflict,
                         fmt::format("cannot replace the command log {} with a snapshot at entry "

@@ -67,7 +67,7 @@ ports::Task<core::Result<int>> make_backup(const RepositoryCall& call, Endpoints
   });
   const auto written = co_await attempts.run();
   call.watchdog.stop();
-  if (!written) co_return tl::unexpected(written.error());
+  if (!written) co_return std::unexpected(written.error());
   co_return print_written_backup(call, *written);
 }
 

@@ -55,7 +55,7 @@ core::Result<std::string> run_backup_step(std::vector<std::string> words) {
   const bool is_refused =
       result.end == adapters::ProgramResult::End::exit && result.status == kUsage;
   if (is_refused) error.code = core::Errc::invalid;
-  return tl::unexpected(error);
+  return std::unexpected(error);
 }
 
 /// `cluster` is the identity that the first backup has found, or empty before that.

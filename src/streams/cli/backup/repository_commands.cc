@@ -79,7 +79,7 @@ AdminTask list_recorded_backups(AdminCall& call) {
   const auto body = co_await call.client.get<admin::RecordedBackups>("/admin/backups");
   if (body) co_return call.show(*body, recorded_backups_text(*body));
   if (body.error().status == 0) co_return complain(call.command, body.error());
-  co_return tl::unexpected(body.error());
+  co_return std::unexpected(body.error());
 }
 
 int run_list_backups(const Invocation& invocation) {

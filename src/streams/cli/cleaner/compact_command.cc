@@ -36,7 +36,7 @@ struct CompactOptions {
   core::Time timeout{};
 };
 
-tl::unexpected<core::Error> about_topic(const std::string& topic, const core::Error& error) {
+std::unexpected<core::Error> about_topic(const std::string& topic, const core::Error& error) {
   return core::fail(error.code, fmt::format("{}: {}", topic, error.context));
 }
 
@@ -184,7 +184,7 @@ class CompactSession {
     }
   }
 
-  static tl::unexpected<core::Error> timed_out(const std::string& state) {
+  static std::unexpected<core::Error> timed_out(const std::string& state) {
     return core::fail(core::Errc::unavailable,
                       fmt::format("not finished within --timeout: {}; the request stays in effect, "
                                   "and --status shows its progress",

@@ -42,7 +42,7 @@ ports::Task<core::Result<CompactionStatus>> CompactionClient::status(std::string
   const auto reply = co_await client_.get<admin::TopicCompaction>(target);
   // Either the topic or the route does not exist. The list fails only in the second case.
   if (!reply && reply.error().status == 404) CO_TRY_VOID(co_await topics());
-  if (!reply) co_return tl::unexpected(reply.error());
+  if (!reply) co_return std::unexpected(reply.error());
   CompactionStatus status{*reply};
   if (status.partitions.empty()) co_return client_.unsupported("the response lists no partitions");
   std::set<std::uint64_t> owners;

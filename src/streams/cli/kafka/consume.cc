@@ -92,7 +92,7 @@ class TopicFollower {
       if (found || !may_pass(found.error())) co_return found;
       why = found.error();
     }
-    co_return tl::unexpected<core::Error>(std::move(why));
+    co_return std::unexpected<core::Error>(std::move(why));
   }
 
   bool is_done() {
@@ -142,7 +142,7 @@ class TopicFollower {
       core::Error why = kafka::refusal(fetched.error);
       why.context = fmt::format("partition {} at offset {}: {}", fetched.partition, position.next,
                                 why.context);
-      return tl::unexpected<core::Error>(std::move(why));
+      return std::unexpected<core::Error>(std::move(why));
     }
     return printer_.print_batches(fetched.partition, fetched.records, position.stop, position.next);
   }

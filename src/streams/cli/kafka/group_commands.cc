@@ -51,7 +51,7 @@ ports::Task<core::Result<Answer>> ask_of_group(KafkaClient& client, std::string 
     const ErrorCode error = group_error(answer);
     if (error == ErrorCode::none) co_return answer;
     if (!kafka::may_pass(error) || !co_await patience.wait()) {
-      co_return tl::unexpected<core::Error>(kafka::refusal(error));
+      co_return std::unexpected<core::Error>(kafka::refusal(error));
     }
   }
 }
@@ -91,7 +91,7 @@ ports::Task<core::Result<Json>> lag_of(KafkaClient& client, kafka::OffsetFetchAn
     const auto ends = co_await offsets_at(client, topic.name, kafka::kLatest);
     // Positions outlive their topics.
     const bool is_gone = !ends && ends.error().code == core::Errc::not_found;
-    if (!ends && !is_gone) co_return tl::unexpected<core::Error>(ends.error());
+    if (!ends && !is_gone) co_return std::unexpected<core::Error>(ends.error());
     for (const auto& partition : topic.partitions) {
       if (partition.offset < 0) continue;
       const auto index = static_cast<std::size_t>(partition.index);
@@ -134,7 +134,7 @@ ports::Task<core::Result<Json>> members_of(KafkaClient& client, std::string name
   if (!group && group.error().code == core::Errc::conflict) {
     co_return core::fail(core::Errc::not_found, "the consumer group does not exist");
   }
-  if (!group) co_return tl::unexpected<core::Error>(group.error());
+  if (!group) co_return std::unexpected<core::Error>(group.error());
   co_return group_row(*group, group->assignor,
                       [](const auto& member) { return kafka::assigned_partitions(member); });
 }
@@ -186,7 +186,7 @@ ports::Task<core::Result<std::string>> reset(KafkaClient& client, std::string na
   if (why.status == static_cast<std::int16_t>(ErrorCode::unknown_member_id)) {
     why.context = "the consumer group has active members; stop them before resetting its offsets";
   }
-  co_return tl::unexpected<core::Error>(std::move(why));
+  co_return std::unexpected<core::Error>(std::move(why));
 }
 
 int group_reset(const Invocation& invocation) {

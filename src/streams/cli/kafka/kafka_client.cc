@@ -151,7 +151,7 @@ ports::Task<core::Result<kafka::MetadataAnswer>> KafkaClient::topic(std::string 
       co_return core::fail(core::Errc::not_found, "the topic does not exist");
     }
     if (!kafka::may_pass(error) || !co_await patience.wait()) {
-      co_return tl::unexpected<core::Error>(kafka::refusal(error));
+      co_return std::unexpected<core::Error>(kafka::refusal(error));
     }
   }
 }
@@ -176,7 +176,7 @@ ports::Task<core::Result<kafka::Broker>> KafkaClient::coordinator(std::string na
     CO_TRY(kafka::Coordinator found, kafka::hear_coordinator(body));
     if (found.error == kafka::ErrorCode::none) co_return std::move(found.node);
     if (!kafka::may_pass(found.error) || !co_await patience.wait()) {
-      co_return tl::unexpected<core::Error>(kafka::refusal(found.error, found.message));
+      co_return std::unexpected<core::Error>(kafka::refusal(found.error, found.message));
     }
   }
 }

@@ -33,7 +33,7 @@ ports::Task<core::Result<Offsets>> ask_leaders(KafkaClient& client, std::string 
     for (const auto& told : answer.topics) {
       for (const auto& one : told.partitions) {
         if (one.error != kafka::ErrorCode::none) {
-          co_return tl::unexpected<core::Error>(kafka::refusal(one.error));
+          co_return std::unexpected<core::Error>(kafka::refusal(one.error));
         }
         const auto index = static_cast<std::size_t>(one.index);
         if (index < offsets.size()) offsets[index] = one.offset;

@@ -62,7 +62,7 @@ class LineProducer {
       producer_ = {answer.id, answer.epoch, 0};
       if (answer.error == ErrorCode::none) co_return core::Result<void>{};
       if (!kafka::may_pass(answer.error) || !co_await patience.wait()) {
-        co_return tl::unexpected<core::Error>(kafka::refusal(answer.error));
+        co_return std::unexpected<core::Error>(kafka::refusal(answer.error));
       }
     }
   }
@@ -123,7 +123,7 @@ class LineProducer {
     const bool is_there =
         answer.error == ErrorCode::none || answer.error == ErrorCode::duplicate_sequence;
     if (is_there) co_return core::Result<void>{};
-    co_return tl::unexpected<core::Error>(kafka::refusal(answer.error, answer.message));
+    co_return std::unexpected<core::Error>(kafka::refusal(answer.error, answer.message));
   }
 
   ProduceWish wish_;

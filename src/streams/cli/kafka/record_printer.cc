@@ -63,7 +63,7 @@ core::Result<void> RecordPrinter::print_batches(std::int32_t partition, std::str
                                                 std::int64_t stop, std::int64_t& next) {
   for (bool is_first = true; left_ > 0 && next < stop && !batches.empty(); is_first = false) {
     const auto header = stream::peek_batch(batches);
-    if (!header && is_first) return tl::unexpected<core::Error>(header.error());
+    if (!header && is_first) return std::unexpected<core::Error>(header.error());
     if (!header) return {};
     TRY_VOID(print_batch(partition, batches.substr(0, header->size), stop, next));
     next = std::max(next, static_cast<std::int64_t>(header->end));

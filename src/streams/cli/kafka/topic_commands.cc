@@ -20,14 +20,14 @@ constexpr const char* kSettingRule = "must be NAME=VALUE such as retention.ms=86
 /// What became of the one topic that was asked for.
 core::Result<kafka::TopicOutcome> outcome_in(
     const core::Result<std::vector<kafka::TopicOutcome>>& outcomes) {
-  if (!outcomes) return tl::unexpected<core::Error>(outcomes.error());
+  if (!outcomes) return std::unexpected<core::Error>(outcomes.error());
   if (outcomes->size() != 1) {
     return core::fail(core::Errc::invalid,
                       "the broker's response does not match the requested topic");
   }
   const kafka::TopicOutcome& one = outcomes->front();
   if (one.error == kafka::ErrorCode::none) return one;
-  return tl::unexpected<core::Error>(kafka::refusal(one.error, one.message));
+  return std::unexpected<core::Error>(kafka::refusal(one.error, one.message));
 }
 
 ports::Task<core::Result<std::string>> create(KafkaClient& client,
@@ -111,7 +111,7 @@ ports::Task<core::Result<std::string>> configure(KafkaClient& client,
   CO_TRY(const auto altered, kafka::hear_altered(body));
   for (const kafka::AlteredResource& one : altered) {
     if (one.error == kafka::ErrorCode::none) continue;
-    co_return tl::unexpected<core::Error>(kafka::refusal(one.error, one.message));
+    co_return std::unexpected<core::Error>(kafka::refusal(one.error, one.message));
   }
   co_return "configured";
 }
@@ -156,7 +156,7 @@ core::Result<Json> configs_in(std::string_view body) {
   Json configs = Json::object();
   for (const auto& resource : answer.resources) {
     if (resource.error != kafka::ErrorCode::none) {
-      return tl::unexpected<core::Error>(kafka::refusal(resource.error, resource.message));
+      return std::unexpected<core::Error>(kafka::refusal(resource.error, resource.message));
     }
     for (const kafka::ConfigEntry& entry : resource.entries) {
       const bool is_set = entry.source == kafka::ConfigSource::topic ||

@@ -27,7 +27,7 @@ core::Result<drivers::RecoveryPorts> RecoveryStores::open_for_survey() {
     log_damage_ = fmt::format("SQLite cannot read {}", places_.meta.path);
     TRY(log_, adapters::SqliteLog::open(executor_, ":memory:"));
   } else {
-    return tl::unexpected(inspected.error());
+    return std::unexpected(inspected.error());
   }
   return open_stores(true);
 }
@@ -78,7 +78,7 @@ core::Result<drivers::RecoveryPorts> RecoveryStores::open_stores(bool is_survey)
     if (opened.error().code != core::Errc::conflict) {
       opened.error().context += "; check --wal. If that location is lost, create it empty";
     }
-    return tl::unexpected(std::move(opened).error());
+    return std::unexpected(std::move(opened).error());
   }
   drivers::RecoveryPorts with{*log_, *store_, *wals_, timers_};
   with.open_wals = [this, is_survey](const std::string& url) {

@@ -124,7 +124,7 @@ Opened open_objects(const std::string& place, ports::Timers& timers,
 Opened open_objects_as_found(const std::string& place, ports::Timers& timers) {
   if (is_rados(place)) return open_pool(place);
   if (is_s3(place)) {
-    TRY_VOID(load_credentials(place).map_error(ports::as_access_refusal));
+    TRY_VOID(load_credentials(place).transform_error(ports::as_access_refusal));
     return open_bucket(place, timers);
   }
   if (is_postgres(place)) {

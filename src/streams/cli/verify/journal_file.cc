@@ -11,7 +11,7 @@
 namespace app::verify {
 namespace {
 
-tl::unexpected<core::Error> journal_failure(core::Errc code, const std::string& path) {
+std::unexpected<core::Error> journal_failure(core::Errc code, const std::string& path) {
   return core::fail(code, fmt::format("{}: {}", path, std::strerror(errno)));
 }
 

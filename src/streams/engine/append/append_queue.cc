@@ -38,7 +38,7 @@ void AppendQueue::open(std::unique_ptr<ports::Wal> wal) {
 
 core::Result<void> AppendQueue::can_write() const {
   if (!refusal_) return {};
-  return tl::unexpected<core::Error>(*refusal_);
+  return std::unexpected<core::Error>(*refusal_);
 }
 
 /// Without these limits, an outage of a store would fill the disk and the memory (rule P20).

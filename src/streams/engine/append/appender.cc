@@ -103,7 +103,7 @@ ports::Task<core::Result<Appender::Target>> Appender::wait_for_stream(core::Stre
   CO_TRY_VOID(queue_.can_write());
   const core::Result<ActiveStream*> stream = co_await opener_.writable(id);
   if (!stream && stream.error().code == core::Errc::not_found) co_return Target();
-  if (!stream) co_return tl::unexpected<core::Error>(stream.error());
+  if (!stream) co_return std::unexpected<core::Error>(stream.error());
   CO_TRY_VOID(check_node());  // A shutdown may have begun while the stream was being opened.
   const stream::ViewPtr view = context_.view();
   co_return Target{.found = {id, view->find(id), view}, .stream = *stream};

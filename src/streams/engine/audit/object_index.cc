@@ -63,7 +63,7 @@ Task<core::Result<std::set<core::ObjectId>>> find_missing_copies(
     const stream::DataObject copy{view->nodes.cluster.identity, view->objects.find(id)->life, id};
     const auto info = co_await store.head(stream::name_of(copy));
     if (info) continue;
-    if (info.error().code != core::Errc::not_found) co_return tl::unexpected(info.error());
+    if (info.error().code != core::Errc::not_found) co_return std::unexpected(info.error());
     missing.insert(id);
   }
   co_return missing;

@@ -13,7 +13,7 @@ ports::Task<core::Result<stream::ObjectDamage>> inspect_once(
   const std::string name = name_of(object);
   const auto info = co_await store.head(name);
   core::Result<core::Bytes> bytes;
-  if (!info) bytes = tl::unexpected<core::Error>(info.error());
+  if (!info) bytes = std::unexpected<core::Error>(info.error());
   if (info && info->size > 0) bytes = co_await store.get_range(name, 0, info->size);
   if (bytes) co_return stream::find_damage(object, *bytes, extents);
   core::Error error = bytes.error();
@@ -21,7 +21,7 @@ ports::Task<core::Result<stream::ObjectDamage>> inspect_once(
   if (error.code == core::Errc::corrupt) {
     error.context += "; if this I/O error is permanent, move the file out of the store and retry";
   }
-  co_return tl::unexpected<core::Error>(error);
+  co_return std::unexpected<core::Error>(error);
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ ports::Task<core::Result<std::vector<stream::DataObject>>> check_object_names(
     if (stream::is_orphan(*view, *object)) orphans.push_back(*object);
   }
   if (evidence.empty()) co_return orphans;
-  co_return tl::unexpected(stream::rollback_error(view->applied, evidence));
+  co_return std::unexpected(stream::rollback_error(view->applied, evidence));
 }
 
 ports::Task<core::Result<std::vector<stream::DataObject>>> check_objects(Proposer& proposer,
@@ -38,7 +38,7 @@ ports::Task<core::Result<std::vector<stream::DataObject>>> check_objects(Propose
   CO_TRY_VOID(co_await scan_archive(audit, proposer.view(), proposer.log(), store));
   const auto evidence = audit.evidence(*proposer.view());
   if (evidence.empty()) co_return orphans;
-  co_return tl::unexpected(stream::rollback_error(proposer.view()->applied, evidence));
+  co_return std::unexpected(stream::rollback_error(proposer.view()->applied, evidence));
 }
 
 }  // namespace drivers

@@ -65,7 +65,7 @@ Task<core::Result<void>> scan_newest_archived(stream::RollbackAudit& audit, port
   for (; !names.empty(); names.pop_back()) {
     const auto end = co_await read_archived_end(store, names.back());
     if (!end && is_damage(end.error())) continue;
-    if (!end) co_return tl::unexpected(end.error());
+    if (!end) co_return std::unexpected(end.error());
     CO_TRY(const bool is_lacking, co_await log_lacks(log, *end));
     if (is_lacking) {
       audit.add(
@@ -84,7 +84,7 @@ Task<core::Result<bool>> log_lacks(ports::CommandLog& log, LogPosition position)
   const core::Index before{raw(position.index) - 1};
   const auto entries = co_await log.read(before, 1);
   if (!entries && entries.error().code == Errc::not_found) co_return false;
-  if (!entries) co_return tl::unexpected(entries.error());
+  if (!entries) co_return std::unexpected(entries.error());
   co_return entries->empty() || entries->front().checksum != position.checksum;
 }
 
@@ -161,7 +161,7 @@ Task<core::Result<void>> scan_uncommitted_objects(stream::RollbackAudit& audit,
   for (const stream::DataObject& object : objects) {
     auto runs = co_await load_runs(store, object);
     if (!runs && is_damage(runs.error())) continue;
-    if (!runs) co_return tl::unexpected(runs.error());
+    if (!runs) co_return std::unexpected(runs.error());
     std::set<core::ObjectId> missing;
     if (stream::are_missing_copies_evidence(*view)) {
       CO_TRY(missing, co_await find_missing_copies(store, view, *runs));

@@ -24,7 +24,7 @@ core::Time pause_for_lag(const stream::CleanerRules& rules) {
   return std::chrono::milliseconds(std::clamp<core::WallMs>(slack / 4, 0, kMaxLagPauseMs));
 }
 
-tl::unexpected<core::Error> partly_compacted(const CleanerIo::Unreadable& unreadable) {
+std::unexpected<core::Error> partly_compacted(const CleanerIo::Unreadable& unreadable) {
   return core::fail(core::Errc::corrupt,
                     "only the records from offset " + std::to_string(unreadable.end) +
                         " on are compacted, and no tombstone expires, because earlier records are "

@@ -100,7 +100,7 @@ ports::Task<core::Result<core::Offset>> CleanerIo::process(core::Offset from, co
   const core::Offset end = chunk.end;
   ports::Worker::Work work = [chunk = std::move(chunk), use = std::move(use)] {
     const core::Result<core::Bytes> batches = chunk.batches();
-    return batches ? use(*batches, chunk.end) : tl::unexpected<core::Error>(batches.error());
+    return batches ? use(*batches, chunk.end) : std::unexpected<core::Error>(batches.error());
   };
   CO_TRY_VOID(co_await compute(std::move(work)));
   co_return end;

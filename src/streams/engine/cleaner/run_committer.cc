@@ -27,7 +27,7 @@ ports::Task<core::Result<void>> RunCommitter::commit(stream::FilteredRun run) {
     const core::Result<bool> replaced = co_await replace(extents, run);
     if (replaced && *replaced) co_return core::Result<void>{};
     const bool were_merged = extents_of(run) != extents;
-    if (!replaced && !were_merged) co_return tl::unexpected<core::Error>(replaced.error());
+    if (!replaced && !were_merged) co_return std::unexpected<core::Error>(replaced.error());
     if (!were_merged) break;
   }
   co_return core::fail(core::Errc::conflict, "the stream changed during the pass");
@@ -54,11 +54,11 @@ ports::Task<core::Result<bool>> RunCommitter::replace(Extents extents,
   auto built = co_await build(writer.object(object), extents, run);
   if (built) {
     const core::Result<void> stored = co_await writer.store(object, *built);
-    if (!stored) built = tl::unexpected<core::Error>(stored.error());
+    if (!stored) built = std::unexpected<core::Error>(stored.error());
   }
   if (!built) {
     co_await writer.abandon(object);
-    co_return tl::unexpected<core::Error>(built.error());
+    co_return std::unexpected<core::Error>(built.error());
   }
   CHECK(built->extents.size() == 1 && built->extents.front().first == id_);
   const stream::Extent to = built->extents.front().second;

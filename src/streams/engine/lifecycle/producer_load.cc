@@ -88,7 +88,7 @@ ports::Task<core::Result<void>> load_producers(EngineContext& context, core::Str
       const bool is_gone = !found && found.error().code == core::Errc::not_found;
       if (is_gone && !has_same_extents(context, id, *row)) continue;  // Merged meanwhile.
       const bool is_lost = is_gone || (!found && found.error().code == core::Errc::corrupt);
-      if (!found && !is_lost) co_return tl::unexpected<core::Error>(found.error());
+      if (!found && !is_lost) co_return std::unexpected<core::Error>(found.error());
       if (is_gone) found = missing_object(context, last);
       if (is_lost) found = lost_table(context, *row, found.error().context);
       table = std::move(*found);
@@ -122,7 +122,7 @@ ports::Task<core::Result<void>> prefetch_producers(EngineContext& context,
   const auto indexes = co_await context.blocks.indexes(std::move(wanted));
   for (const auto& index : indexes) {
     if (!index && index.error().code == core::Errc::unavailable)
-      co_return tl::unexpected(index.error());
+      co_return std::unexpected(index.error());
   }
   co_return core::Result<void>{};
 }
@@ -140,7 +140,7 @@ ports::Task<core::Result<void>> reload_lost_producers(EngineContext& context, co
     co_return core::fail(core::Errc::conflict, "the extents have changed");
   }
   if (!table && table.error().code == core::Errc::unavailable) {
-    co_return tl::unexpected<core::Error>(table.error());
+    co_return std::unexpected<core::Error>(table.error());
   }
   if (!table || table->has_loss() || !lacks_producers()) co_return core::Result<void>{};
   ActiveStream& active = *context.active.find(id);

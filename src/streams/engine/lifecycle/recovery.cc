@@ -142,7 +142,7 @@ core::Result<void> Recovery::refuse(const std::vector<stream::RollbackEvidence>&
   if (evidence.empty()) return {};
   const core::Error error = stream::rollback_error(context_.view()->applied, evidence);
   if (context_.is_takeover()) context_.on_fatal(error);
-  return tl::unexpected(error);
+  return std::unexpected(error);
 }
 
 /// Logs that nobody needs: they were recovered, and a crash came before they were removed, or their

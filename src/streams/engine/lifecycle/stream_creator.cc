@@ -36,7 +36,7 @@ stream::CreateReply create_reply(const stream::StreamFacts& facts) {
   return reply;
 }
 
-tl::unexpected<core::Error> deleted_during_creation() {
+std::unexpected<core::Error> deleted_during_creation() {
   return core::fail(core::Errc::unavailable, "the stream was deleted while it was being created");
 }
 
@@ -162,7 +162,7 @@ ports::Task<core::Result<stream::CreateReply>> StreamCreator::create_alone(
     if (request.fork) {
       const auto status = co_await resolve_fork(request, command, content);
       if (!status && status.error().code == core::Errc::not_found) continue;  // Source deleted.
-      if (!status) co_return tl::unexpected<core::Error>(status.error());
+      if (!status) co_return std::unexpected<core::Error>(status.error());
       if (*status != stream::CreateStatus::created) co_return create_refusal(*status);
     } else if (const stream::Route route = stream::route_creation(*context_.view(), context_.life,
                                                                   nullptr, request.is_placed);
@@ -332,7 +332,7 @@ ports::Task<core::Result<stream::CreateStatus>> StreamCreator::add_fork_prefix(
       if (!prefix && prefix.error().code == core::Errc::limit) {
         co_return stream::CreateStatus::bad_sub_offset;
       }
-      if (!prefix) co_return tl::unexpected<core::Error>(prefix.error());
+      if (!prefix) co_return std::unexpected<core::Error>(prefix.error());
       CO_TRY(content, with_prefix(*prefix, content, at_ms));
       co_return stream::CreateStatus::created;
     }

@@ -199,7 +199,7 @@ ports::Task<core::Result<void>> StreamTransfers::release(std::vector<core::Strea
   // This outcome does not decide earlier releases whose outcomes are unknown.
   if (outcome || outcome.error().code != core::Errc::unknown) releasing_ = in_doubt;
   for (const core::StreamId id : streams) forget_released(id);
-  if (!outcome) co_return tl::unexpected<core::Error>(outcome.error());
+  if (!outcome) co_return std::unexpected<core::Error>(outcome.error());
   if (outcome->holds()) co_return core::Result<void>{};
   const bool is_over = outcome->verdict == cmdlog::Verdict::not_live;
   co_return command_rejected(is_over ? core::Errc::fenced : core::Errc::unavailable,

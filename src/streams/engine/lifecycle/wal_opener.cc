@@ -34,13 +34,13 @@ ports::Task<core::Result<void>> record_time(EngineContext& context) {
   if (told) co_return core::Result<void>{};
   // The command is safe to repeat.
   if (told.error().code == core::Errc::unknown) told.error().code = core::Errc::unavailable;
-  co_return tl::unexpected<core::Error>(std::move(told).error());
+  co_return std::unexpected<core::Error>(std::move(told).error());
 }
 
 ports::Task<core::Result<bool>> WalOpener::open() {
   const core::Result<void> opened = co_await try_open();
   if (opened) co_return true;
-  if (!may_pass(opened.error().code)) co_return tl::unexpected(opened.error());
+  if (!may_pass(opened.error().code)) co_return std::unexpected(opened.error());
   is_retrying_ = true;
   context_.log_line("appends are refused until the write-ahead log can be opened: " +
                     opened.error().context);
@@ -69,7 +69,7 @@ ports::Task<core::Result<void>> WalOpener::try_open() {
   auto wal = co_await create();
   if (!wal) {
     if (may_pass(wal.error().code)) queue_.refuse(wal.error());
-    co_return tl::unexpected(wal.error());
+    co_return std::unexpected(wal.error());
   }
   uploader_.trimmer().set_wal(wal->get());
   uploader_.watch_backups();

@@ -19,8 +19,8 @@ constexpr std::size_t kArchivedRowsPerSlice = 2'000;
 // Most segments are smaller, and are read with one request.
 constexpr std::uint64_t kSmallArchiveObjectBytes = 64u << 10;
 
-tl::unexpected<core::Error> corrupt_archive_object(const stream::ArchiveName& name,
-                                                   std::string_view reason) {
+std::unexpected<core::Error> corrupt_archive_object(const stream::ArchiveName& name,
+                                                    std::string_view reason) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("log archive object {} is corrupt: {}", name_of(name), reason));
 }

@@ -30,7 +30,7 @@ constexpr core::Time kWalHeadStart = std::chrono::seconds(1);
 constexpr core::Time kBestEffortTimeout = std::chrono::seconds(3);
 constexpr core::Time kArchiveRoundTimeout = std::chrono::seconds(10);
 
-tl::unexpected<core::Error> not_durable(std::string_view reason) {
+std::unexpected<core::Error> not_durable(std::string_view reason) {
   return core::fail(Errc::unknown,
                     fmt::format("the change is in the command log, but could not be written to the "
                                 "write-ahead log or the object store ({}); retry the request",
@@ -230,7 +230,7 @@ Task<core::Result<void>> LogArchive::run_round() {
     if (end) {
       reached = std::max(*end, tail_.archived());
     } else {
-      written = tl::unexpected(end.error());
+      written = std::unexpected(end.error());
     }
   }
   if (!written && written.error().code != Errc::full) co_return written;
@@ -257,7 +257,7 @@ Task<core::Result<core::Index>> LogArchive::write_after(core::Index after, core:
     written = co_await write_segment(store_, segment);
   }
   if (written) co_return segment.end();
-  if (written.error().code != Errc::conflict) co_return tl::unexpected(written.error());
+  if (written.error().code != Errc::conflict) co_return std::unexpected(written.error());
   const stream::ArchiveName name{log_, false, next(segment.after)};
   co_return co_await adopt_segment(name);
 }
@@ -270,14 +270,14 @@ Task<core::Result<core::Index>> LogArchive::adopt_segment(stream::ArchiveName na
     CO_TRY_VOID(co_await write_view(proposer_.view(), proposer_.position().second));
     co_return own_snapshot_;
   }
-  if (!segment) co_return tl::unexpected(segment.error());
+  if (!segment) co_return std::unexpected(segment.error());
   const core::Index end = segment->end();
   if (end > tail_.end()) CO_TRY_VOID(co_await proposer_.sync());
   if (end < tail_.archived() || tail_.checksum_at(end) == segment->end_checksum()) co_return end;
   const stream::RollbackEvidence evidence{
       "log archive object", name_of(name),
       fmt::format("it has entry {}, which is now missing or different", raw(end))};
-  co_return tl::unexpected(stream::rollback_error(tail_.end(), {evidence}));
+  co_return std::unexpected(stream::rollback_error(tail_.end(), {evidence}));
 }
 
 }  // namespace drivers

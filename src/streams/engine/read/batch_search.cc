@@ -125,7 +125,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches_once(
         contents = co_await load_batches(context, std::move(first));
       }
       if (!contents && !slices.empty()) break;  // The next read begins here and reports the error.
-      if (!contents) co_return tl::unexpected<core::Error>(std::move(contents).error());
+      if (!contents) co_return std::unexpected<core::Error>(std::move(contents).error());
       for (std::size_t i = 0; i < contents->size(); ++i) {
         const core::Offset end = std::min(cached[i].end, last);
         bytes += (*contents)[i].size();
@@ -147,7 +147,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> read_batches_once(
     const stream::StoredRange range{holder.id, *extent, from, std::min(extent->end, holder.until)};
     const std::size_t assured = kAssuredReadBytes - std::min(bytes, kAssuredReadBytes);
     auto part = co_await context.blocks.read(range, assured, room);
-    if (!part && slices.empty()) co_return tl::unexpected<core::Error>(std::move(part).error());
+    if (!part && slices.empty()) co_return std::unexpected<core::Error>(std::move(part).error());
     if (!part || part->empty()) break;  // The next read begins here and reports any error.
     for (stream::BatchSlice& slice : *part) {
       // A read that begins in a gap goes on to the next record, however small its limit is.

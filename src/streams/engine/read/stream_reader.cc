@@ -101,7 +101,7 @@ ports::Task<core::Result<stream::ReadReply>> StreamReader::read(
       const bool is_mine = row != nullptr && context_.owns(*row);
       if (!is_mine || row->deleted || row->start > reply.start) continue;
       if (stream::lost_until(*now, id, reply.start)) continue;
-      co_return tl::unexpected<core::Error>(std::move(slices).error());
+      co_return std::unexpected<core::Error>(std::move(slices).error());
     }
     // The ETag and the outcomes of transactions need records of exactly the revision in `facts`.
     if (was_compacted_since(*context_.view(), reply.facts)) continue;

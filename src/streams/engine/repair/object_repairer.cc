@@ -39,11 +39,11 @@ const stream::ObjectRow* find_needed_row(const stream::View& view, core::ObjectI
   return row != nullptr && row->is_needed() ? row : nullptr;
 }
 
-tl::unexpected<core::Error> wrong_replacement(const std::string& reason) {
+std::unexpected<core::Error> wrong_replacement(const std::string& reason) {
   return core::fail(Errc::invalid, "the replacement does not match the damaged object: " + reason);
 }
 
-tl::unexpected<core::Error> expired_repair_upload() {
+std::unexpected<core::Error> expired_repair_upload() {
   return core::fail(Errc::fenced, "this node does not have the earlier parts of the upload");
 }
 

@@ -199,7 +199,7 @@ ports::Task<void> BlockLoader::run(Request request) {
   schedule();
   if (content) co_return deliver(request, *content);
   for (const LoadPtr& load : request.loads) {
-    finish(load, tl::unexpected(content.error()), request.loads.size() > 1);
+    finish(load, std::unexpected(content.error()), request.loads.size() > 1);
   }
 }
 
@@ -242,7 +242,7 @@ void BlockLoader::deliver(const Request& request, const Content& content) {
     gathered += load->bytes_;
     checksums = checksums.subspan(std::min(load->blocks_.size(), checksums.size()));
     if (!verified) {
-      finish(load, tl::unexpected(verified.error()), request.loads.size() > 1);
+      finish(load, std::unexpected(verified.error()), request.loads.size() > 1);
       continue;
     }
     if (is_sparse) bytes = core::Bytes(std::string(bytes.view()));
@@ -301,7 +301,7 @@ ports::Task<core::Result<CachedPtr>> BlockLoader::load_index(core::ObjectId obje
   if (alive.expired()) co_return core::fail(core::Errc::unavailable, "the reader has stopped");
   if (!tail) {
     if (lookup_(object)) damaged_.add(object, std::nullopt, tail.error());
-    co_return tl::unexpected(tail.error());
+    co_return std::unexpected(tail.error());
   }
   damaged_.clear(object, std::nullopt);
   CachedPart part{tail->whole, cache_.adopt(tail->whole),

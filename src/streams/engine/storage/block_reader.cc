@@ -56,7 +56,7 @@ ports::Task<core::Result<std::vector<stream::BatchSlice>>> BlockReader::read(
                                        : core::Result<CachedPtr>(find(*index, group));
     if (part && *part) loader_.stats().block_hits += 1;
     if (part && !*part) part = co_await load(group, range.from, owed > 0);
-    if (!part && slices.empty()) co_return tl::unexpected(std::move(part).error());
+    if (!part && slices.empty()) co_return std::unexpected(std::move(part).error());
     if (!part || !*part) break;  // The next read begins here, and reports the error.
     auto slice = take(**part, group, range, owed, max_bytes - std::min(max_bytes, bytes));
     if (!slice) break;
@@ -206,7 +206,7 @@ ports::Task<std::vector<core::Result<BlockReader::IndexPtr>>> BlockReader::index
     for (const auto& [cached, load] : loads) {
       core::Result<CachedPtr> part = cached;
       if (load) part = co_await load->result.wait();
-      found.push_back(part.map([](const CachedPtr& one) { return one->index; }));
+      found.push_back(part.transform([](const CachedPtr& one) { return one->index; }));
     }
   }
   co_return found;
@@ -278,10 +278,10 @@ void BlockReader::forget_unread(core::Time now) {
   readahead_.forget_before(now - kSequentialReaderLifetime);
 }
 
-tl::unexpected<core::Error> BlockReader::no_block(core::ObjectId object, core::StreamId id,
-                                                  core::Offset offset) const {
+std::unexpected<core::Error> BlockReader::no_block(core::ObjectId object, core::StreamId id,
+                                                   core::Offset offset) const {
   const auto known = loader_.look_up(object);
-  if (!known) return tl::unexpected<core::Error>(known.error());
+  if (!known) return std::unexpected<core::Error>(known.error());
   return core::fail(core::Errc::corrupt, name_of(known->name) + ": no block holds record " +
                                              std::to_string(offset) + " of stream ID " +
                                              std::to_string(raw(id)));

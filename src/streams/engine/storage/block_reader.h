@@ -59,8 +59,8 @@ class BlockReader {
   void forget_unread(core::Time now);
 
   /// The error for a record that the object's index does not have.
-  tl::unexpected<core::Error> no_block(core::ObjectId object, core::StreamId id,
-                                       core::Offset offset) const;
+  std::unexpected<core::Error> no_block(core::ObjectId object, core::StreamId id,
+                                        core::Offset offset) const;
 
   std::uint64_t cached_bytes() const { return cache_.bytes(); }
   DamagedObjects& damaged() { return loader_.damaged(); }

@@ -151,7 +151,7 @@ ports::Task<core::Result<void>> Compactor::rewrite(std::vector<core::ObjectId> o
       found && (is_merge ? stream::is_worth_merging(*context_.view(), *found, limits())
                          : stream::count_emptied(*context_.view(), *found) > 0);
   core::Result<void> moved;
-  if (!found) moved = tl::unexpected<core::Error>(found.error());
+  if (!found) moved = std::unexpected<core::Error>(found.error());
   if (is_worth_it) moved = co_await merge(std::move(*found));
   const bool is_stuck = moved ? !is_worth_it : moved.error().code == core::Errc::corrupt;
   if (is_stuck) stuck_.insert(oldest);
@@ -193,7 +193,7 @@ ports::Task<core::Result<std::vector<stream::StreamRewrite>>> Compactor::rewrite
     const core::ObjectId object = objects[i];
     const auto& index = indexes[i];
     if (context_.blocks.damaged().find(object) != nullptr) continue;
-    if (!index) co_return tl::unexpected<core::Error>(index.error());
+    if (!index) co_return std::unexpected<core::Error>(index.error());
     readable.push_back(object);
     for (const stream::ObjectStream& part : (*index)->streams()) {
       streams.insert(part.id);

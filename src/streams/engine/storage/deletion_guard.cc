@@ -39,7 +39,7 @@ ports::Task<core::Result<std::string>> DeletionGuard::why_needed(stream::DataObj
   const auto runs = co_await load_runs(context_.ports.store, object);
   if (!runs && runs.error().code == core::Errc::not_found) co_return std::string();
   if (!runs && is_damage(runs.error())) co_return "it cannot be read: " + runs.error().context;
-  if (!runs) co_return tl::unexpected(runs.error());
+  if (!runs) co_return std::unexpected(runs.error());
   const stream::ViewPtr view = context_.view();
   for (const stream::ObjectRun& run : *runs) {
     if (!stream::has_uncommitted_records(*view, run)) continue;

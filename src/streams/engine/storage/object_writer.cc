@@ -23,12 +23,12 @@ ports::Task<core::Result<core::ObjectId>> ObjectWriter::reserve() {
   const bool is_reserved = outcome && outcome->holds();
   if (is_reserved) context_.reservations->use(core::ObjectId{outcome->value});
   context_.reservations->settle();
-  if (!outcome) co_return tl::unexpected<core::Error>(outcome.error());
+  if (!outcome) co_return std::unexpected<core::Error>(outcome.error());
   if (is_reserved) co_return core::ObjectId{outcome->value};
   core::Error error{core::Errc::fenced, std::string("could not reserve an object ID: ") +
                                             stream::rejection_text(outcome->verdict)};
   context_.on_fatal(error);
-  co_return tl::unexpected<core::Error>(std::move(error));
+  co_return std::unexpected<core::Error>(std::move(error));
 }
 
 /// The store was away when this node started: is it ours?
@@ -39,7 +39,7 @@ ports::Task<core::Result<void>> ObjectWriter::check_store() {
   const bool is_another = !checked && checked.error().code != core::Errc::unavailable;
   if (is_another) context_.on_fatal(checked.error());
   context_.ports.is_store_checked = checked.has_value();
-  if (!checked) co_return tl::unexpected<core::Error>(checked.error());
+  if (!checked) co_return std::unexpected<core::Error>(checked.error());
   co_return core::Result<void>{};
 }
 

@@ -232,7 +232,7 @@ void WalWriter::fail_everything(const core::Error& error) {
     lost_ = error;
     events_.on_wal_lost(error);
   }
-  answer(std::move(fallen), tl::unexpected<core::Error>(error));
+  answer(std::move(fallen), std::unexpected<core::Error>(error));
 }
 
 /// Sees to it that somebody looks at who waits, as long as somebody does.
@@ -266,7 +266,7 @@ void WalWriter::lose_patience(Pending& pending, core::Time since) {
           "the write-ahead log did not confirm the write within {} s; the write may still succeed",
           std::chrono::duration<double>(options_.patience).count())};
   asio::post(executor_, [waiter = std::move(pending.waiter), late = std::move(late)]() mutable {
-    std::move(waiter)(tl::unexpected<core::Error>(std::move(late)));
+    std::move(waiter)(std::unexpected<core::Error>(std::move(late)));
   });
   pending.waiter = nullptr;
 }

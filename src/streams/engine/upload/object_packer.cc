@@ -195,7 +195,7 @@ ports::Task<core::Result<void>> ObjectPacker::pack(Part& part, core::Offset unti
       core::Error error = std::move(contents).error();
       // Needed records are never trimmed, so the file is lost.
       if (error.code == core::Errc::not_found) error.code = core::Errc::corrupt;
-      co_return tl::unexpected<core::Error>(std::move(error));
+      co_return std::unexpected<core::Error>(std::move(error));
     }
     const std::uint64_t before = builder.size();
     CO_TRY_VOID(add_batches(part.id, *contents, times, positions, builder));

@@ -82,7 +82,7 @@ ports::Task<core::Result<void>> UploadRound::upload_segment(stream::TrackedSegme
   CO_TRY(object_, co_await writer.reserve());
   const core::Result<bool> linked = co_await link_segment(segment, bytes);
   if (!linked || !*linked) co_await writer.abandon(object_);
-  if (!linked) co_return tl::unexpected<core::Error>(linked.error());
+  if (!linked) co_return std::unexpected<core::Error>(linked.error());
   if (!*linked) co_return core::Result<void>{};
   uploading.reset();
   co_return co_await complete();
@@ -103,7 +103,7 @@ ports::Task<core::Result<bool>> UploadRound::link_segment(const stream::TrackedS
       co_await context_.options.segments->link(context_.life, segment.file, name, built_.parts);
   if (linked) co_return true;
   if (linked.error().code != core::Errc::invalid) {
-    co_return tl::unexpected<core::Error>(linked.error());
+    co_return std::unexpected<core::Error>(linked.error());
   }
   context_.log_line(
       "WAL segments cannot become data objects, so large appends are written twice: " +
@@ -171,7 +171,7 @@ ports::Task<core::Result<bool>> UploadRound::commit() {
         std::string("could not commit an uploaded data object: ") +
             stream::rejection_text(outcome.verdict)};
     if (error.code == core::Errc::fenced) context_.on_fatal(error);
-    co_return tl::unexpected<core::Error>(error);
+    co_return std::unexpected<core::Error>(error);
   }
 }
 

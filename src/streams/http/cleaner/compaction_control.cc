@@ -31,7 +31,7 @@ ports::Task<core::Result<stream::ViewPtr>> view_for_change(const LocalNode& loca
   co_return view;
 }
 
-tl::unexpected<core::Error> compaction_rejected(const char* action, cmdlog::Verdict verdict) {
+std::unexpected<core::Error> compaction_rejected(const char* action, cmdlog::Verdict verdict) {
   return core::fail(core::Errc::unavailable, fmt::format("could not {} compaction: {}; retry",
                                                          action, stream::rejection_text(verdict)));
 }

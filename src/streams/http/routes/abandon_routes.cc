@@ -35,7 +35,7 @@ ports::Task<core::Result<admin::AbandonPage>> post_abandon(AdminParts& parts,
   if (page) co_return abandon_page(std::move(*page));
   // The request was valid, so this error is about the store and must not become a 400.
   if (page.error().code == core::Errc::invalid) page.error().code = core::Errc::unavailable;
-  co_return tl::unexpected(page.error());
+  co_return std::unexpected(page.error());
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ AdminSection backup_section();
 AdminSection repair_section();
 AdminSection abandon_section();
 
-inline tl::unexpected<core::Error> body_must_be(std::string_view form) {
+inline std::unexpected<core::Error> body_must_be(std::string_view form) {
   return core::fail(core::Errc::invalid, "the body must be " + std::string(form));
 }
 

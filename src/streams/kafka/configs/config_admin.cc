@@ -134,7 +134,7 @@ core::Result<stream::TopicSettings> ConfigAdmin::initial_settings(
   if (valid) valid = may_keep(settings);
   if (valid) return settings;
   config_refusals_.log(topic, valid.error());
-  return tl::unexpected<core::Error>(valid.error());
+  return std::unexpected<core::Error>(valid.error());
 }
 
 std::vector<ConfigEntry> ConfigAdmin::entries_of(const stream::TopicSettings* settings,

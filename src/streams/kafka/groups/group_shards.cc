@@ -88,7 +88,7 @@ ports::Task<core::Result<GroupShardPtr>> GroupShards::shard(std::size_t index) {
     if (!loaded) {
       loading->drop();
       shards_[index].reset();
-      co_return tl::unexpected<core::Error>(loaded.error());
+      co_return std::unexpected<core::Error>(loaded.error());
     }
     loading->is_loaded = true;
     loading->changed.notify_all();
@@ -206,7 +206,7 @@ ports::Task<core::Result<void>> GroupShards::store(GroupShardPtr shard,
   shard->changed.notify_all();
   // It may be in the stream and will not be in memory: only loading says what counts.
   if (!stored && stored.error().code == core::Errc::unknown) shard->drop();
-  if (!stored) co_return tl::unexpected<core::Error>(stored.error());
+  if (!stored) co_return std::unexpected<core::Error>(stored.error());
   if (!is_mine(*shard))
     co_return core::fail(core::Errc::unavailable, "the group coordinator moved to another node");
   co_return core::Result<void>{};
@@ -243,7 +243,7 @@ ports::Task<void> GroupShards::rewrite(GroupShardPtr shard) {
     count += batches[i].size();
     const auto offset = co_await append(*shard, std::move(batches[i]));
     if (!offset) {
-      written = tl::unexpected<core::Error>(offset.error());
+      written = std::unexpected<core::Error>(offset.error());
     } else if (!first) {
       first = *offset;
     }
@@ -372,7 +372,7 @@ core::Result<core::Offset> GroupShards::skip_unreadable(
   } else if (read) {
     return core::fail(core::Errc::unavailable, "the internal consumer group stream cannot be read");
   } else {
-    return tl::unexpected<core::Error>(read.error());
+    return std::unexpected<core::Error>(read.error());
   }
   stream::discard_staged_offsets(shard.ledger);
   engine_.log(fmt::format(

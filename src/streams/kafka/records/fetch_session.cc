@@ -113,7 +113,7 @@ kafka::FetchAnswer FetchSession::take_response(bool is_incremental) {
   return response;
 }
 
-tl::expected<FetchSessions::SessionPtr, kafka::ErrorCode> FetchSessions::begin(
+std::expected<FetchSessions::SessionPtr, kafka::ErrorCode> FetchSessions::begin(
     const kafka::FetchRequest& request, FetchClient client, const stream::View& view,
     core::Time now) {
   expire(now);
@@ -121,12 +121,12 @@ tl::expected<FetchSessions::SessionPtr, kafka::ErrorCode> FetchSessions::begin(
   SessionPtr session =
       found != sessions_.end() && found->second->client_ == client ? found->second : nullptr;
   if (request.is_incremental()) {
-    if (!session) return tl::unexpected(kafka::ErrorCode::fetch_session_id_not_found);
+    if (!session) return std::unexpected(kafka::ErrorCode::fetch_session_id_not_found);
     if (session->is_busy_ || session->next_epoch_ != request.session_epoch) {
-      return tl::unexpected(kafka::ErrorCode::invalid_fetch_session_epoch);
+      return std::unexpected(kafka::ErrorCode::invalid_fetch_session_epoch);
     }
     if (session->has_topic_ids_ != request.has_topic_ids) {
-      return tl::unexpected(kafka::ErrorCode::fetch_session_topic_id_error);
+      return std::unexpected(kafka::ErrorCode::fetch_session_topic_id_error);
     }
   } else {
     if (session) close(*session);

@@ -123,9 +123,9 @@ class FetchSessions {
       : executor_(std::move(executor)), random_(random) {}
 
   /// Returns the request's session with the request's changes, or the error of the whole response.
-  tl::expected<SessionPtr, kafka::ErrorCode> begin(const kafka::FetchRequest& request,
-                                                   FetchClient client, const stream::View& view,
-                                                   core::Time now);
+  std::expected<SessionPtr, kafka::ErrorCode> begin(const kafka::FetchRequest& request,
+                                                    FetchClient client, const stream::View& view,
+                                                    core::Time now);
   /// Call once for each session that begin() has returned. Sets the response's session ID.
   void finish(FetchSession& session, kafka::FetchAnswer& response, core::Time now);
 

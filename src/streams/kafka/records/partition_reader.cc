@@ -61,7 +61,7 @@ core::Result<core::Offset> take_slices(const stream::ReadReply& read, core::Offs
   core::Offset next = read.start;
   for (const stream::BatchSlice& slice : read.slices) {
     auto batches = whole_batches(slice);
-    if (!batches && records.empty()) return tl::unexpected<core::Error>(batches.error());
+    if (!batches && records.empty()) return std::unexpected<core::Error>(batches.error());
     if (!batches) break;
     records.push_back(slice.first >= own_from ? std::move(*batches) : as_inherited(*batches));
     next = slice.end;

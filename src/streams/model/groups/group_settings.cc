@@ -42,7 +42,7 @@ std::string quoted_setting(std::string_view text) {
   return fmt::format("'{}{}'", text.substr(0, end), is_long ? "..." : "");
 }
 
-tl::unexpected<core::Error> group_setting_must_be(std::string rule) {
+std::unexpected<core::Error> group_setting_must_be(std::string rule) {
   return core::fail(core::Errc::invalid, std::move(rule));
 }
 

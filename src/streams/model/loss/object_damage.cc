@@ -41,7 +41,7 @@ std::span<const BlockInfo> blocks_of(const ObjectIndex& index, const StreamExten
 core::Result<ObjectDamage> find_damage(const DataObject& object, const core::Bytes& bytes,
                                        const std::vector<StreamExtent>& extents) {
   const auto index = parse_whole_index(object, bytes);
-  if (!index && index.error().code != core::Errc::corrupt) return tl::unexpected(index.error());
+  if (!index && index.error().code != core::Errc::corrupt) return std::unexpected(index.error());
   if (!index) return ObjectDamage{index.error().context, whole_losses(extents)};
 
   ObjectDamage damage;

@@ -17,13 +17,13 @@ std::string name(const DataObject& object) {
   return "object " + name_of(object);
 }
 
-tl::unexpected<core::Error> corrupt_at(const DataObject& object, std::uint64_t position,
-                                       std::string_view why) {
+std::unexpected<core::Error> corrupt_at(const DataObject& object, std::uint64_t position,
+                                        std::string_view why) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("{} at byte {}: {}", name(object), position, why));
 }
 
-tl::unexpected<core::Error> newer(const DataObject& object, int version) {
+std::unexpected<core::Error> newer(const DataObject& object, int version) {
   return core::fail(
       core::Errc::invalid,
       fmt::format("{} has unsupported format version {}; this release reads versions {} and {}",

@@ -30,7 +30,7 @@ constexpr int kDefaultLz4Level = 9;
 constexpr int kLastSmallWindowLevel = 19;
 constexpr int kMaxZstdWindowLog = 23;
 
-tl::unexpected<core::Error> cannot_pack(std::string_view codec, std::string_view reason) {
+std::unexpected<core::Error> cannot_pack(std::string_view codec, std::string_view reason) {
   return core::fail(core::Errc::invalid,
                     fmt::format("record batch: {} compression failed: {}", codec, reason));
 }

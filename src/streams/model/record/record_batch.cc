@@ -46,7 +46,7 @@ void put_header(std::string& out, std::size_t size, std::size_t records, core::W
   out.append(header.data(), header.size());
 }
 
-tl::unexpected<core::Error> corrupt(std::string why) {
+std::unexpected<core::Error> corrupt(std::string why) {
   return core::fail(core::Errc::corrupt, "record batch: " + std::move(why));
 }
 

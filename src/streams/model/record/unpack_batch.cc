@@ -26,12 +26,12 @@ constexpr std::size_t kXerialHeader = 16;
 // Three bytes of snappy become 64 at most.
 constexpr std::size_t kBestSnappy = 22;
 
-tl::unexpected<core::Error> bad(const char* codec) {
+std::unexpected<core::Error> bad(const char* codec) {
   return core::fail(core::Errc::corrupt,
                     fmt::format("record batch: its {} data cannot be decompressed", codec));
 }
 
-tl::unexpected<core::Error> too_much() {
+std::unexpected<core::Error> too_much() {
   return core::fail(core::Errc::limit,
                     fmt::format("record batch: the decompressed size exceeds the limit of {} bytes",
                                 kMostUnpacked));

@@ -40,7 +40,7 @@ core::Result<void> WalSummary::add_record(const core::Bytes& payload,
     if (damage.empty()) damage = record_damage.empty() ? error.context : record_damage;
   };
   const auto batch = parse_wal_batch(payload, !record_damage.empty());
-  if (!batch && batch.error().code == core::Errc::invalid) return tl::unexpected(batch.error());
+  if (!batch && batch.error().code == core::Errc::invalid) return std::unexpected(batch.error());
   if (!batch) {
     note_damage(batch.error());
     return {};

@@ -17,7 +17,7 @@ bool has_sent_heartbeat(const cluster::Nodes& before, const cluster::Nodes& now,
   return newer != nullptr && older != nullptr && !newer->fenced && newer->beats != older->beats;
 }
 
-tl::unexpected<core::Error> still_live(core::Life life, const std::string& why) {
+std::unexpected<core::Error> still_live(core::Life life, const std::string& why) {
   return core::fail(core::Errc::conflict, writer_name(life) + " is still live: " + why);
 }
 

@@ -24,7 +24,7 @@ ports::Task<core::Result<stream::ViewPtr>> view_for_retention(const LocalNode& l
   co_return local.view();
 }
 
-tl::unexpected<core::Error> outdated_preview() {
+std::unexpected<core::Error> outdated_preview() {
   return core::fail(core::Errc::conflict,
                     "the retention defaults have changed since the preview; run it again");
 }

@@ -43,7 +43,7 @@ ports::Task<core::Result<std::string>> ArchiveWatch::step(stream::ViewPtr view, 
   view.reset();
   for (int reads = 0; reads < kArchiveReadsPerStep && !queue_.empty(); ++reads) {
     const auto added = co_await read(queue_.front());
-    if (!added && !is_damage(added.error())) co_return tl::unexpected(added.error());
+    if (!added && !is_damage(added.error())) co_return std::unexpected(added.error());
     // The audit reports the gap that a missing object leaves.
     if (!added && added.error().code != core::Errc::not_found) {
       audit_->add_corrupt(queue_.front());

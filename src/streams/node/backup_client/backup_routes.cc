@@ -49,7 +49,7 @@ ports::Task<core::Result<std::string>> BackupRoutes::post(std::string route, std
   if (response || response.error().status == 0) co_return response;
   core::Error error = backup_route_error(client_, response.error());
   error.status = response.error().status;
-  co_return tl::unexpected(std::move(error));
+  co_return std::unexpected(std::move(error));
 }
 
 }  // namespace drivers

@@ -40,7 +40,7 @@ Task<core::Result<std::string>> BackupSession::post(std::string action, ApiJson 
   const std::string route = fmt::format("{}/{}", backup_, action);
   const std::string text = body.dump();
   for (int tries = 1;; ++tries) {
-    if (refusal_ && action != "end") co_return tl::unexpected(*refusal_);
+    if (refusal_ && action != "end") co_return std::unexpected(*refusal_);
     auto response = co_await routes_.post(route, text);
     if (response) co_return response;
     const Errc code = response.error().code;

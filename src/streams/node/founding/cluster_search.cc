@@ -29,7 +29,7 @@ ports::Task<core::Result<void>> read_cluster_markers(ports::ObjectStore& store,
     if (!cluster.markers.insert(object.name).second) continue;
     const auto content = co_await store.get_range(object.name, 0, stream::kMaxDatabaseMarkerBytes);
     if (!content && is_damage(content.error())) continue;
-    if (!content) co_return tl::unexpected(content.error());
+    if (!content) co_return std::unexpected(content.error());
     const auto marker = stream::decode_database_marker(*identity, object.name, content->view());
     if (!marker) continue;
     cluster.label = marker->label;
@@ -57,7 +57,7 @@ ports::Task<core::Result<void>> read_archived_label(ports::ObjectStore& store,
   for (const stream::ArchiveName& name : names) {
     if (!name.is_snapshot && raw(name.index) != 1) continue;
     const auto view = co_await read_archived_state(store, name);
-    if (!view && !is_damage(view.error())) co_return tl::unexpected(view.error());
+    if (!view && !is_damage(view.error())) co_return std::unexpected(view.error());
     if (!view || view->nodes.cluster.identity != cluster.identity) continue;
     cluster.label = view->nodes.cluster.label;
     break;

@@ -72,7 +72,7 @@ Task<core::Result<void>> Checker::check_archive(ports::ObjectStore& store) {
 Task<core::Result<void>> Checker::check_archived(ports::ObjectStore& store,
                                                  stream::ArchiveName name, ArchiveAudit& archive) {
   const auto end = co_await audit_archived(store, name, archive, sink_);
-  if (!end && !is_damage(end.error())) co_return tl::unexpected(end.error());
+  if (!end && !is_damage(end.error())) co_return std::unexpected(end.error());
   // A running node deletes obsolete objects. The audit reports a gap if this one was needed.
   if (!end && end.error().code == core::Errc::not_found) co_return core::Result<void>();
   std::string rule;

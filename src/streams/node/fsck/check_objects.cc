@@ -88,7 +88,7 @@ Task<core::Result<void>> Checker::check_object_marker(ports::ObjectStore& store)
   const ports::StoreClaim claim{core::StoreKind::objects, view().nodes.cluster.identity, {}, false};
   const auto marker = co_await ports::claim_store(store, claim);
   if (marker) co_return core::Result<void>();
-  if (!is_damage(marker.error())) co_return tl::unexpected<core::Error>(marker.error());
+  if (!is_damage(marker.error())) co_return std::unexpected<core::Error>(marker.error());
   sink_.add(Finding{
       true, "marker", core::marker_name(claim.cluster, claim.kind), marker.error().context, {}});
   co_return core::Result<void>();
@@ -99,7 +99,7 @@ Task<core::Result<void>> Checker::check_object(ports::ObjectStore& store, stream
   sink_.counts().objects += 1;
   const auto info = co_await store.head(stream::name_of(object));
   if (!info) {
-    if (!is_damage(info.error())) co_return tl::unexpected<core::Error>(info.error());
+    if (!is_damage(info.error())) co_return std::unexpected<core::Error>(info.error());
     sink_.add(damaged_object(object, "it is missing: " + info.error().context, names_of(runs)));
     co_return core::Result<void>();
   }
@@ -111,7 +111,7 @@ Task<core::Result<void>> Checker::check_object(ports::ObjectStore& store, stream
   }
   auto index = co_await load_index(store, object, bytes);
   if (!index) {
-    if (!is_damage(index.error())) co_return tl::unexpected<core::Error>(index.error());
+    if (!is_damage(index.error())) co_return std::unexpected<core::Error>(index.error());
     sink_.add(damaged_object(object, index.error().context, names_of(runs)));
     co_return core::Result<void>();
   }
@@ -138,7 +138,7 @@ Task<core::Result<void>> Checker::check_blocks(ports::ObjectStore& store, stream
     const stream::BlockInfo& block = one.info;
     if (slice.is_full(1 + block.length / kBytesPerSliceStep)) co_await slice.pause();
     const auto bytes = co_await window.read(block);
-    if (!bytes && !is_damage(bytes.error())) co_return tl::unexpected<core::Error>(bytes.error());
+    if (!bytes && !is_damage(bytes.error())) co_return std::unexpected<core::Error>(bytes.error());
     std::string rule;
     if (!bytes) {
       rule = bytes.error().context;

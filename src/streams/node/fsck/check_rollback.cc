@@ -25,7 +25,7 @@ Task<core::Result<void>> Checker::check_rollback(ports::WalStore* wals, ports::O
     CO_TRY(const auto lives, co_await scan_wal_names(rollback, view_, *wals, *wal_url_));
     for (const core::Life life : lives) {
       const auto scanned = co_await scan_wal(rollback, view_, *wals, life);
-      if (!scanned && !is_damage(scanned.error())) co_return tl::unexpected(scanned.error());
+      if (!scanned && !is_damage(scanned.error())) co_return std::unexpected(scanned.error());
       CO_TRY_VOID(co_await compare_carried(rollback, log_, life));
       if (!sink_.goes_on()) co_return core::Result<void>();
     }

@@ -57,7 +57,7 @@ Task<core::Result<void>> Checker::check_wals(ports::WalStore& wals) {
   const core::StoreId none;  // Nothing is made, so it needs no name.
   const auto place = co_await wals.claim(nodes.cluster.identity, none, false);
   if (!place) {
-    if (!is_damage(place.error())) co_return tl::unexpected<core::Error>(place.error());
+    if (!is_damage(place.error())) co_return std::unexpected<core::Error>(place.error());
     // Not a place where anything else could be believed.
     if (nodes.lives.empty()) {
       note("marker of the write-ahead logs", "", place.error().context);
@@ -86,7 +86,7 @@ Task<core::Result<void>> Checker::check_life(ports::WalStore& wals, core::WalPla
   } else {
     const auto origin = co_await wals.origin(row.life);
     if (!origin && !is_damage(origin.error())) {
-      co_return tl::unexpected<core::Error>(origin.error());
+      co_return std::unexpected<core::Error>(origin.error());
     }
     if (!origin) {
       rule = origin.error().context;
@@ -129,10 +129,10 @@ Task<core::Result<void>> Checker::check_records(ports::WalStore& wals, cluster::
     auto records = co_await wals.replay(row.life, from, kRecordBytesAtOnce);
     if (records && records->empty()) {
       const auto complete = co_await ports::check_wal_length(wals, row, from);
-      if (!complete) records = tl::unexpected(complete.error());
+      if (!complete) records = std::unexpected(complete.error());
     }
     if (!records) {
-      if (!is_damage(records.error())) co_return tl::unexpected<core::Error>(records.error());
+      if (!is_damage(records.error())) co_return std::unexpected<core::Error>(records.error());
       sink_.add(damaged_wal(wal_label(row.life) + " in " + row.wal.url, records.error().context,
                             streams_of(view(), row.life.node)));
       co_return core::Result<void>();

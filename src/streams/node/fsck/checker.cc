@@ -26,7 +26,7 @@ void Checker::note(std::string what, std::string place, std::string rule) {
 Task<core::Result<void>> Checker::check_log() {
   auto snapshot = co_await log_.load_snapshot();
   if (!snapshot && snapshot.error().code != Errc::corrupt) {
-    co_return tl::unexpected<core::Error>(snapshot.error());
+    co_return std::unexpected<core::Error>(snapshot.error());
   }
   if (!snapshot) {
     sink_.add(Finding{true, "command log", "snapshot", snapshot.error().context, {}});
@@ -50,7 +50,7 @@ Task<core::Result<void>> Checker::check_log() {
 Task<core::Result<bool>> Checker::begin_with_newer() {
   const auto snapshot = co_await log_.load_snapshot();
   if (!snapshot && snapshot.error().code != Errc::corrupt) {
-    co_return tl::unexpected<core::Error>(snapshot.error());
+    co_return std::unexpected<core::Error>(snapshot.error());
   }
   const bool is_newer = snapshot && *snapshot && (*snapshot)->index > audit_.last();
   if (is_newer) add_all(audit_.begin_with(**snapshot));
@@ -70,7 +70,7 @@ Task<core::Result<void>> Checker::read_entries() {
     if (!entries) {
       const Errc code = entries.error().code;
       if (code != Errc::corrupt && code != Errc::not_found) {
-        co_return tl::unexpected<core::Error>(entries.error());
+        co_return std::unexpected<core::Error>(entries.error());
       }
       const std::string place = fmt::format("entry {}", raw(next(audit_.last())));
       sink_.add(Finding{true, "command log", place, entries.error().context, {}});

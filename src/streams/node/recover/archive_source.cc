@@ -55,7 +55,7 @@ ports::Task<core::Result<void>> ArchiveSource::read_listed() {
   }
   const std::size_t readers = std::min(queue_.size(), kSegmentReaders);
   co_await read_queued(readers);
-  if (failure_) co_return tl::unexpected(*failure_);
+  if (failure_) co_return std::unexpected(*failure_);
   co_return core::Result<void>();
 }
 
@@ -70,7 +70,7 @@ ports::Task<core::Result<void>> ArchiveSource::read_base(std::vector<stream::Arc
       base_ = std::move(*state);
       co_return core::Result<void>();
     }
-    if (state.error().code != core::Errc::corrupt) co_return tl::unexpected(state.error());
+    if (state.error().code != core::Errc::corrupt) co_return std::unexpected(state.error());
     unreadable_.push_back({name, state.error().context});
   }
   co_return core::Result<void>();

@@ -50,7 +50,7 @@ ports::Task<core::Result<bool>> has_user_streams(const RecoveryPorts& with,
   const auto report = co_await survey_candidate(with, options, database.cluster());
   if (report) co_return report->streams > 0;
   if (report.error().code == core::Errc::not_found) co_return false;
-  co_return tl::unexpected(report.error());
+  co_return std::unexpected(report.error());
 }
 
 ports::Task<core::Result<void>> check_no_node_runs(const RecoveryPorts& with,
@@ -62,7 +62,7 @@ ports::Task<core::Result<void>> check_no_node_runs(const RecoveryPorts& with,
   const auto entries = co_await with.log.read(view.applied, 1);
   if (entries && entries->empty()) co_return core::Result<void>();
   if (!entries && entries.error().code != core::Errc::not_found) {
-    co_return tl::unexpected(entries.error());
+    co_return std::unexpected(entries.error());
   }
   co_return core::fail(core::Errc::invalid,
                        fmt::format("the database contains the empty cluster {}, and a node of that "
@@ -81,7 +81,7 @@ ports::Task<core::Result<core::ClusterIdentity>> only_candidate(const RecoveryPo
     const auto report = co_await survey_candidate(with, options, cluster);
     if (!report && report.error().code == core::Errc::not_found) continue;
     if (!report && report.error().code != core::Errc::corrupt) {
-      co_return tl::unexpected(report.error());
+      co_return std::unexpected(report.error());
     }
     archived.push_back(cluster);
     list += fmt::format(", {} ({})", core::text_of(cluster),

@@ -56,7 +56,7 @@ ports::Task<core::Result<DatabaseContent>> read_database(ports::CommandLog& log)
       content.damage = loaded.error().context;
       co_return content;
     }
-    if (is_last) co_return tl::unexpected(loaded.error());
+    if (is_last) co_return std::unexpected(loaded.error());
   }
 }
 

@@ -56,7 +56,7 @@ ports::Task<core::Result<bool>> create_generation_markers(ports::ObjectStore& st
     content.emplace_back(fmt::format("`clouduler admin recover` started generation {}\n", number));
     std::string name = ports::generation_marker_name(cluster, number);
     const auto put = co_await store.put_if_absent(std::move(name), std::move(content));
-    if (!put && put.error().code != core::Errc::conflict) co_return tl::unexpected(put.error());
+    if (!put && put.error().code != core::Errc::conflict) co_return std::unexpected(put.error());
     is_created = put.has_value();
   }
   co_return is_created;

@@ -56,7 +56,7 @@ core::Result<void> check_as_surveyed(const RecoveryReport& report, const Recover
   return {};
 }
 
-tl::unexpected<core::Error> overtaken_by(std::uint64_t generation) {
+std::unexpected<core::Error> overtaken_by(std::uint64_t generation) {
   return core::fail(core::Errc::fenced,
                     fmt::format("another recovery has started generation {}; wait until it has "
                                 "ended, then run this command again",

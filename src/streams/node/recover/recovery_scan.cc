@@ -129,7 +129,7 @@ ports::Task<core::Result<void>> RecoveryScan::read_uncommitted_objects() {
         row != nullptr && row->life == object.life && row->state != stream::ObjectState::reserved;
     if (is_settled) continue;
     auto runs = co_await load_runs(ports_.store, object);
-    if (!runs && !is_damage(runs.error())) co_return tl::unexpected(runs.error());
+    if (!runs && !is_damage(runs.error())) co_return std::unexpected(runs.error());
     if (runs) uncommitted_.push_back({object, std::move(*runs)});
   }
   co_return core::Result<void>();

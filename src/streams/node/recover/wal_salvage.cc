@@ -19,13 +19,13 @@ ports::Task<core::Result<void>> copy_usable_records(ports::WalStore& wals,
     if (!records) {
       const bool is_known = records.error().code == core::Errc::corrupt && !source.damage.empty();
       if (is_known) co_return core::Result<void>();
-      co_return tl::unexpected(records.error());
+      co_return std::unexpected(records.error());
     }
     if (records->empty()) co_return core::Result<void>();
     stream::WalBatchBuilder builder;
     for (const ports::WalRecord& record : *records) {
       const auto batch = stream::parse_wal_batch(record.payload, !record.damage.empty());
-      if (!batch && source.damage.empty()) co_return tl::unexpected(batch.error());
+      if (!batch && source.damage.empty()) co_return std::unexpected(batch.error());
       if (!batch) continue;
       for (const stream::ParsedWalEntry& parsed : batch->entries) {
         if (plan.keeps(source.life, parsed)) builder.add(parsed.entry);

@@ -35,7 +35,7 @@ ports::Task<core::Result<ports::WalOrigin>> visit_local_wal(ports::WalStore& wal
       CO_TRY_VOID(co_await wals.take_over(life));
       records = co_await wals.replay(life, from, kSummarizedBytesAtOnce);
     }
-    if (!records) co_return tl::unexpected(records.error());
+    if (!records) co_return std::unexpected(records.error());
     if (records->empty()) co_return *origin;
     for (const ports::WalRecord& record : *records) visit(record);
     from = records->back().sequence + 1;
@@ -62,8 +62,8 @@ ports::Task<core::Result<void>> WalSource::read_own() {
   CO_TRY_VOID(co_await mark(ports_.wals));
   const core::StoreId none;
   const auto place = co_await ports_.wals.claim(cluster_, none, false);
-  if (!place && ports::is_access_refusal(place.error())) co_return tl::unexpected(place.error());
-  if (!place && !is_damage(place.error())) co_return tl::unexpected(place.error());
+  if (!place && ports::is_access_refusal(place.error())) co_return std::unexpected(place.error());
+  if (!place && !is_damage(place.error())) co_return std::unexpected(place.error());
   if (!place) {
     warnings_.push_back("the --wal location has no write-ahead logs of this cluster: " +
                         place.error().context);

@@ -28,22 +28,22 @@ namespace {
 
 constexpr std::size_t kRestoredRowsPerStep = 10'000;
 
-tl::unexpected<core::Error> unrestorable(const stream::BackupManifest& manifest,
-                                         std::string_view reason) {
+std::unexpected<core::Error> unrestorable(const stream::BackupManifest& manifest,
+                                          std::string_view reason) {
   return core::fail(Errc::corrupt,
                     fmt::format("cannot restore backup {}: {}. Find an intact backup with "
                                 "`clouduler admin verify-backup`, and choose it with --backup",
                                 manifest.summary.id, reason));
 }
 
-tl::unexpected<core::Error> refuse_damaged_copy(const stream::BackupManifest& manifest,
-                                                std::string_view reason) {
+std::unexpected<core::Error> refuse_damaged_copy(const stream::BackupManifest& manifest,
+                                                 std::string_view reason) {
   auto failure = unrestorable(manifest, reason);
   failure.value().context += ", or restore the readable records with --i-accept-loss";
   return failure;
 }
 
-tl::unexpected<core::Error> refuse_partial(const RestorableBackup& backup) {
+std::unexpected<core::Error> refuse_partial(const RestorableBackup& backup) {
   constexpr std::size_t kMaxNamedRanges = 10;  // The error is one line.
   std::vector<std::string> ranges;
   for (const stream::MissingRecords& records : backup.missing) {
@@ -160,7 +160,7 @@ Task<core::Result<void>> check_not_a_repository(ports::ObjectStore& store) {
                          "another directory or bucket");
   }
   if (marker.error().code == Errc::not_found) co_return core::Result<void>();
-  co_return tl::unexpected(marker.error());
+  co_return std::unexpected(marker.error());
 }
 
 Task<core::Result<RestorableBackup>> load_backup(BackupRepository& repository, std::string id,

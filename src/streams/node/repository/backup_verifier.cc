@@ -25,7 +25,7 @@ class BackupVerifier {
       } else if (checked.error().code == Errc::corrupt) {
         result_.damaged.push_back(id);
       } else if (must_exist || checked.error().code != Errc::not_found) {
-        co_return tl::unexpected(checked.error());
+        co_return std::unexpected(checked.error());
       }
     }
     CO_TRY_VOID(co_await check_objects());
@@ -62,9 +62,9 @@ class BackupVerifier {
     co_return core::Result<void>();
   }
 
-  tl::unexpected<core::Error> note_failure(const std::string& object, const core::Error& error) {
+  std::unexpected<core::Error> note_failure(const std::string& object, const core::Error& error) {
     if (error.code == Errc::corrupt) result_.problems.push_back({object, error.context});
-    return tl::unexpected(error);
+    return std::unexpected(error);
   }
 
   Task<core::Result<void>> check_objects() {
@@ -90,7 +90,7 @@ class BackupVerifier {
       co_await transfer_.pace(needed.object.size);
       const auto bytes = co_await repository_.read_copy(needed.cluster, needed.object, copy.name);
       if (!bytes && bytes.error().code == Errc::not_found) continue;
-      if (!bytes && bytes.error().code != Errc::corrupt) co_return tl::unexpected(bytes.error());
+      if (!bytes && bytes.error().code != Errc::corrupt) co_return std::unexpected(bytes.error());
       if (!bytes) result_.problems.push_back({copy.name, bytes.error().context});
       is_stored = true;
       is_intact = is_intact || bytes.has_value();
@@ -109,7 +109,7 @@ class BackupVerifier {
         co_return core::fail(Errc::unavailable,
                              "backup " + id + " was pruned during the check; verify again");
       }
-      if (!manifest) co_return tl::unexpected(manifest.error());
+      if (!manifest) co_return std::unexpected(manifest.error());
       for (const stream::ManifestObject& object : manifest->objects) {
         if (lost_.contains(key_of(manifest->summary, object))) is_intact = false;
       }

@@ -144,7 +144,7 @@ class BackupWriter {
  private:
   const std::string& id() const { return manifest_.summary.id; }
 
-  tl::unexpected<core::Error> abandoned() const {
+  std::unexpected<core::Error> abandoned() const {
     return core::fail(
         Errc::conflict,
         fmt::format(

@@ -35,7 +35,7 @@ ports::Task<core::Result<void>> mark_damaged_copies(BackupRepository& repository
     if (object.state == stream::CopyState::missing) continue;
     const auto read = co_await repository.read_object(summary, object, backup.copies);
     if (read) continue;
-    if (read.error().code != core::Errc::corrupt) co_return tl::unexpected(read.error());
+    if (read.error().code != core::Errc::corrupt) co_return std::unexpected(read.error());
     CO_TRY(const core::Bytes bytes, co_await read_unverified_copy(repository, backup, object));
     const stream::DataObject source{summary.cluster, object.life, object.id};
     CO_TRY(const auto damage, stream::find_damage(source, bytes, extents[object.id]));

@@ -21,8 +21,8 @@ namespace {
 /// Manifests and snapshots are read whole. A million streams need about a tenth of this.
 constexpr std::uint64_t kMaxRepositoryMetadataBytes = std::uint64_t{2} << 30;
 
-tl::unexpected<core::Error> corrupt_in_repository(const std::string& name,
-                                                  std::string_view reason) {
+std::unexpected<core::Error> corrupt_in_repository(const std::string& name,
+                                                   std::string_view reason) {
   return core::fail(Errc::corrupt, fmt::format("{} is corrupt: {}", name, reason));
 }
 
@@ -67,7 +67,7 @@ Task<core::Result<void>> BackupRepository::check() {
                                    "location that `clouduler admin backup --to` wrote to",
                                    name));
   }
-  if (!marker) co_return tl::unexpected(marker.error());
+  if (!marker) co_return std::unexpected(marker.error());
   if (marker->view() == stream::kRepositoryMarkerText) co_return core::Result<void>();
   co_return core::fail(Errc::invalid, fmt::format("unsupported backup repository: the object {} is "
                                                   "corrupt or was written by a newer release",
@@ -112,7 +112,7 @@ Task<core::Result<stream::BackupManifest>> BackupRepository::read_manifest(std::
                                                                            std::string id) {
   const std::string name = prefix + id;
   const auto bytes = co_await read(name);
-  if (!bytes && bytes.error().code != Errc::not_found) co_return tl::unexpected(bytes.error());
+  if (!bytes && bytes.error().code != Errc::not_found) co_return std::unexpected(bytes.error());
   if (!bytes || bytes->view() == stream::kAbandonedBackupText) {
     co_return core::fail(Errc::not_found,
                          fmt::format("the repository has no complete backup {}; list the backups "
@@ -142,7 +142,7 @@ Task<core::Result<stream::BackupCatalog>> BackupRepository::read_catalog(Manifes
       } else if (manifest.error().code == Errc::corrupt) {
         catalog.unreadable.push_back({prefix + id, manifest.error().context});
       } else if (manifest.error().code != Errc::not_found) {
-        co_return tl::unexpected(manifest.error());
+        co_return std::unexpected(manifest.error());
       }
     }
   }
@@ -159,7 +159,7 @@ Task<core::Result<stream::View>> BackupRepository::read_view(
   if (!bytes && bytes.error().code == Errc::not_found) {
     co_return core::fail(Errc::corrupt, name + " is missing");
   }
-  if (!bytes) co_return tl::unexpected(bytes.error());
+  if (!bytes) co_return std::unexpected(bytes.error());
   if (core::crc32c(bytes->view()) != manifest.snapshot_crc32c) {
     co_return corrupt_in_repository(name, "its checksum does not match the manifest");
   }
@@ -208,7 +208,7 @@ BackupRepository::read_prune_notices() {
     const std::string name = prefix + id;
     const auto bytes = co_await read(name);
     if (!bytes && bytes.error().code == Errc::not_found) continue;
-    if (!bytes) co_return tl::unexpected(bytes.error());
+    if (!bytes) co_return std::unexpected(bytes.error());
     auto names = stream::decode_string_list(bytes->view());
     if (!names) {
       co_return corrupt_in_repository(

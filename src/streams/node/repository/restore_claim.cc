@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kRestoreClaimsPerRead = 256;
 
-tl::unexpected<core::Error> log_is_in_use() {
+std::unexpected<core::Error> log_is_in_use() {
   return core::fail(Errc::invalid,
                     "the destination's command log already contains a cluster, and a restore never "
                     "overwrites one. Set --data-dir to a new directory, or --meta-url to an empty "
@@ -31,7 +31,7 @@ Task<core::Result<std::vector<cluster::FoundCluster>>> read_restore_claims(ports
     const auto after = static_cast<core::Index>(claims.size());
     const auto entries = co_await log.read(after, kRestoreClaimsPerRead);
     if (!entries && entries.error().code == Errc::not_found) co_return log_is_in_use();
-    if (!entries) co_return tl::unexpected(entries.error());
+    if (!entries) co_return std::unexpected(entries.error());
     if (entries->empty()) co_return claims;
     for (const ports::LogEntry& entry : *entries) {
       const auto command =

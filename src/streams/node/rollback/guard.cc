@@ -266,7 +266,7 @@ Task<core::Result<void>> RollbackGuard::scan_life(Scan& scan, ports::WalStore& w
   }
   CO_TRY_VOID(co_await compare_carried(scan.audit, ports_.log, life));
   if (!origin && is_damage(origin.error())) co_return core::Result<void>();
-  if (!origin) co_return tl::unexpected(origin.error());
+  if (!origin) co_return std::unexpected(origin.error());
   const LogPosition begun{origin->log_index, origin->log_checksum};
   CO_TRY(const bool is_lacking, co_await log_lacks(ports_.log, begun));
   if (is_lacking) {
@@ -294,7 +294,7 @@ Task<core::Result<void>> RollbackGuard::conclude(Scan& scan) {
   // Everything that a newer generation stores is ahead of this log, but needs another remedy.
   const auto current = co_await check_generation();
   if (must_stop(current)) co_return core::fail(core::Errc::corrupt, current.error().context);
-  co_return tl::unexpected(stream::rollback_error(view->applied, evidence));
+  co_return std::unexpected(stream::rollback_error(view->applied, evidence));
 }
 
 }  // namespace drivers

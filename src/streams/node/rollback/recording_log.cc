@@ -43,7 +43,7 @@ bool is_heartbeat_or_fence(const std::string& payload) {
                      std::holds_alternative<cluster::FenceSelf>(*command));
 }
 
-tl::unexpected<core::Error> server_unchecked() {
+std::unexpected<core::Error> server_unchecked() {
   return core::fail(Errc::unavailable,
                     "the command log's server has changed, and this node is still comparing the "
                     "log with the stores; retry later");
@@ -62,7 +62,7 @@ Task<core::Result<core::Index>> RecordingLog::append(std::vector<std::string> ba
   if (!failure_ && !first && first.error().code == Errc::corrupt) failure_ = first.error();
   if (failure_) {
     co_await record_failure();
-    co_return tl::unexpected(*failure_);
+    co_return std::unexpected(*failure_);
   }
   if (!first) co_return first;
   core::Index index = *first;
@@ -98,7 +98,7 @@ Task<core::Result<Entries>> RecordingLog::read(core::Index after, std::size_t li
   }
   if (!failure_) co_return entries;
   co_await record_failure();
-  co_return tl::unexpected(*failure_);
+  co_return std::unexpected(*failure_);
 }
 
 Task<core::Result<std::optional<ports::LogSnapshot>>> RecordingLog::load_snapshot() {
@@ -112,13 +112,13 @@ Task<core::Result<std::optional<ports::LogSnapshot>>> RecordingLog::load_snapsho
 
 Task<core::Result<void>> RecordingLog::store_snapshot(ports::LogSnapshot snapshot) {
   // A snapshot of the lost entries must not be mixed into the log that lacks them.
-  if (failure_) co_return tl::unexpected(*failure_);
+  if (failure_) co_return std::unexpected(*failure_);
   if (!hooks_.is_server_checked()) co_return server_unchecked();
   co_return co_await log_.store_snapshot(std::move(snapshot));
 }
 
 Task<core::Result<void>> RecordingLog::truncate(core::Index upto) {
-  if (failure_) co_return tl::unexpected(*failure_);
+  if (failure_) co_return std::unexpected(*failure_);
   co_return co_await log_.truncate(upto);
 }
 

@@ -155,7 +155,7 @@ ports::Task<core::Result<stream::ReadReply>> CommittedStreams::read(stream::Read
     const bool was_compacted =
         changed != nullptr && stream::cleaner_row(*changed).revision != reply->facts.revision;
     if (was_compacted) co_return co_await read(std::move(request));
-    co_return tl::unexpected<core::Error>(aborted.error());
+    co_return std::unexpected<core::Error>(aborted.error());
   }
   CO_TRY(reply->slices, stream::without_aborted(reply->slices, *aborted));
   co_return reply;

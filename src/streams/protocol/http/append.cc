@@ -86,7 +86,7 @@ Parsed<stream::AppendRequest> parse_claims(std::string name, const core::HttpFie
   append.name = std::move(name);
   append.at_ms = now;
   auto producer = parse_producer(fields);
-  if (!producer) return tl::unexpected<Refusal>(producer.error());
+  if (!producer) return std::unexpected<Refusal>(producer.error());
   append.producer = std::move(*producer);
   if (const auto seq = fields.find(kStreamSeq)) append.stream_seq = std::string(*seq);
   if (const auto text = fields.find(kExpectedOffset)) {
@@ -202,9 +202,9 @@ Parsed<std::optional<core::Offset>> parse_trim(std::string_view text,
                                                const core::HttpRequest& request) {
   if (text.empty()) return std::optional<core::Offset>();
   const auto query = http::Query::parse(text);
-  if (!query) return tl::unexpected<Refusal>(query.error());
+  if (!query) return std::unexpected<Refusal>(query.error());
   const auto before = query->single("trim_before");
-  if (!before) return tl::unexpected<Refusal>(before.error());
+  if (!before) return std::unexpected<Refusal>(before.error());
   if (!*before) return std::optional<core::Offset>();
   if (!request.body.empty()) return refuse(400, "a trim request must not have a body");
   const auto offset = parse_offset(**before);

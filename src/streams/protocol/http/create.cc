@@ -71,10 +71,10 @@ Parsed<std::optional<std::int64_t>> parse_retention_limit(const core::HttpFields
 
 Parsed<stream::Retention> parse_retention(const core::HttpFields& fields) {
   const auto age = parse_retention_limit(fields, kRetentionSeconds, 1'000, stream::kMaxRetentionMs);
-  if (!age) return tl::unexpected<Refusal>(age.error());
+  if (!age) return std::unexpected<Refusal>(age.error());
   const auto bytes =
       parse_retention_limit(fields, kRetentionBytes, 1, std::numeric_limits<std::int64_t>::max());
-  if (!bytes) return tl::unexpected<Refusal>(bytes.error());
+  if (!bytes) return std::unexpected<Refusal>(bytes.error());
   return stream::Retention{*age, *bytes};
 }
 
@@ -123,12 +123,12 @@ Parsed<stream::CreateRequest> parse_create(std::string name, const core::HttpReq
   create.name = std::move(name);
   create.at_ms = now;
   auto expiry = parse_expiry(fields, create.config);
-  if (!expiry) return tl::unexpected<Refusal>(expiry.error());
+  if (!expiry) return std::unexpected<Refusal>(expiry.error());
   const auto retention = parse_retention(fields);
-  if (!retention) return tl::unexpected<Refusal>(retention.error());
+  if (!retention) return std::unexpected<Refusal>(retention.error());
   create.retention = *retention;
   auto fork = parse_fork(fields, roots);
-  if (!fork) return tl::unexpected<Refusal>(fork.error());
+  if (!fork) return std::unexpected<Refusal>(fork.error());
   create.fork = std::move(*fork);
   const auto type = fields.find("Content-Type");
   if (type && is_media_type(*type)) {

@@ -55,12 +55,12 @@ admin::ListedStream listed_stream(const ListItem& item) {
 
 Parsed<ListQuery> parse_list(std::string_view text) {
   const auto query = http::Query::parse(text);
-  if (!query) return tl::unexpected<Refusal>(query.error());
+  if (!query) return std::unexpected<Refusal>(query.error());
   ListQuery list;
   list.prefix = without_slashes(query->first("prefix"));
   list.start_after = name_of_cursor(query->first("start_after"));
   const auto limit = query->single("limit");
-  if (!limit) return tl::unexpected<Refusal>(limit.error());
+  if (!limit) return std::unexpected<Refusal>(limit.error());
   if (*limit) {
     list.limit = core::parse_number<decltype(list.limit)>(**limit).value_or(0);
     if (list.limit == 0 || list.limit > ListQuery::kMost) {

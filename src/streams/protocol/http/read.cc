@@ -61,14 +61,14 @@ Parsed<bool> parse_position(const http::Query& query, ReadQuery& read) {
   const auto last = query.single("last");
   const auto since = query.single("since");
   for (const auto* one : {&offset, &last, &since}) {
-    if (!*one) return tl::unexpected<Refusal>(one->error());
+    if (!*one) return std::unexpected<Refusal>(one->error());
   }
   if (*last && *since) return refuse(400, "last and since cannot be used together");
   Parsed<void> parsed;
   if (*last) parsed = parse_last(**last, read);
   if (*since) parsed = parse_since(**since, read);
   if (parsed) parsed = parse_start(*offset, read);
-  if (!parsed) return tl::unexpected<Refusal>(parsed.error());
+  if (!parsed) return std::unexpected<Refusal>(parsed.error());
   return *offset || *last || *since;
 }
 
@@ -125,7 +125,7 @@ std::string_view vary_of(std::string_view content_type, std::string_view cache_r
 
 Parsed<std::optional<std::uint64_t>> parse_max_bytes(const http::Query& query) {
   const auto text = query.single("max_bytes");
-  if (!text) return tl::unexpected<Refusal>(text.error());
+  if (!text) return std::unexpected<Refusal>(text.error());
   if (!*text) return std::optional<std::uint64_t>();
   const auto value = core::parse_number<std::uint64_t>(**text);
   if (!value || *value == 0) {
@@ -166,12 +166,12 @@ bool matches(std::string_view if_none_match, std::string_view etag) {
 
 Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fields) {
   auto query = http::Query::parse(text);
-  if (!query) return tl::unexpected<Refusal>(query.error());
+  if (!query) return std::unexpected<Refusal>(query.error());
   ReadQuery read;
   const auto has_position = parse_position(*query, read);
-  if (!has_position) return tl::unexpected<Refusal>(has_position.error());
+  if (!has_position) return std::unexpected<Refusal>(has_position.error());
   const auto live = query->single("live");
-  if (!live) return tl::unexpected<Refusal>(live.error());
+  if (!live) return std::unexpected<Refusal>(live.error());
   if (*live == "long-poll") {
     read.live = Live::long_poll;
   } else if (*live == "sse") {
@@ -182,7 +182,7 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
   if (*live && !*has_position) return refuse(400, "a live read needs an offset");
   if (read.live == Live::sse) {
     if (auto last = parse_last_event(fields, read); !last) {
-      return tl::unexpected<Refusal>(last.error());
+      return std::unexpected<Refusal>(last.error());
     }
   }
   const auto encoding = query->single("encoding");
@@ -192,7 +192,7 @@ Parsed<ReadQuery> parse_read(std::string_view text, const core::HttpFields& fiel
     read.in_base64 = true;
   }
   const auto max_bytes = parse_max_bytes(*query);
-  if (!max_bytes) return tl::unexpected<Refusal>(max_bytes.error());
+  if (!max_bytes) return std::unexpected<Refusal>(max_bytes.error());
   read.max_bytes = *max_bytes;
   const auto cursor = query->single("cursor");
   if (cursor) read.cursor = *cursor;

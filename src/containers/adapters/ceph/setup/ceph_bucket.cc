@@ -59,7 +59,7 @@ core::Result<bool> put_bucket(const std::string& name, const container::BucketKe
 core::Result<container::BucketKeys> create_ceph_bucket(const std::string& name) {
   auto keys = s3_user_command(name, {"user", "info"});
   if (!keys) keys = s3_user_command(name, {"user", "create", "--display-name=" + name});
-  if (!keys) return tl::unexpected(keys.error());
+  if (!keys) return std::unexpected(keys.error());
   for (const container::BucketKeys& key : *keys) {
     TRY(const bool is_known, put_bucket(name, key));
     if (is_known) return key;

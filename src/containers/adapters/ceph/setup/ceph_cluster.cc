@@ -40,7 +40,7 @@ core::Result<std::string> read_scrub_details(const std::string& group) {
                   tool_options(kDetailTimeout)));
   if (result.succeeded()) return result.output;
   if (result.error_line.starts_with("No scrub information")) return "";
-  return tl::unexpected(result.error());
+  return std::unexpected(result.error());
 }
 
 core::Result<nlohmann::json> ceph_json(container::Words words) {

@@ -180,7 +180,7 @@ ports::Task<core::Result<std::unique_ptr<ports::ExecProcess>>> DockerExec::attac
   CO_TRY_VOID(co_await process->connect());
   on_attached();
   const auto started = co_await process->await_start();
-  if (!started) co_return tl::unexpected(started.error());
+  if (!started) co_return std::unexpected(started.error());
   // This fails if the command has ended already, which is no error.
   if (options.has_terminal && options.size.rows != 0) co_await process->resize(options.size);
   co_return std::unique_ptr<ports::ExecProcess>(std::move(process));

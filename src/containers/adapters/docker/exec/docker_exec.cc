@@ -132,7 +132,7 @@ ports::Task<core::Result<std::unique_ptr<ports::ExecProcess>>> DockerExec::start
   std::string body = exec_create_body(options);
   CO_TRY(const DockerAnswer created, co_await api_.ask(core::HttpMethod::post, std::move(target),
                                                        std::move(body), kExecStepTimeout));
-  if (created.status != 201) co_return tl::unexpected(docker::error_of(created));
+  if (created.status != 201) co_return std::unexpected(docker::error_of(created));
   auto process = std::make_unique<DockerExecProcess>(api_, timers_, text_in(created.body, "Id"),
                                                      options.has_terminal);
   CO_TRY_VOID(co_await process->start(std::move(container)));

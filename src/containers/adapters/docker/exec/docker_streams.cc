@@ -32,7 +32,7 @@ ports::Task<core::Result<void>> DockerStreams::open(std::string target, std::str
   CO_TRY(HttpAnswer answer, co_await client_.begin(std::move(call)));
   if (answer.status != 101) {
     CO_TRY(answer.body, co_await client_.read_some());
-    co_return tl::unexpected(docker::error_of(answer));
+    co_return std::unexpected(docker::error_of(answer));
   }
   client_.finish_within(kExecLifetime);
   co_return core::Result<void>();

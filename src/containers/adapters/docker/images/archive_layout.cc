@@ -41,7 +41,7 @@ struct TarIndex {
   std::map<std::string, std::string> links;  // Docker links a layer that occurs twice.
 };
 
-tl::unexpected<core::Error> malformed_archive(const std::string& why) {
+std::unexpected<core::Error> malformed_archive(const std::string& why) {
   return core::fail(core::Errc::invalid,
                     fmt::format("malformed image archive: {}; send the uncompressed output of "
                                 "`docker save` for one image, with layers below 8 GiB",

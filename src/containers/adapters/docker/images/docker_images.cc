@@ -104,7 +104,7 @@ Task<Result<std::optional<std::string>>> DockerImages::find(std::string name) {
   const auto body = co_await api_.get("/images/" + docker::encoded(name) + "/json");
   std::optional<std::string> id;
   if (body) id = text_in(*body, "Id");
-  if (!body && body.error().code != core::Errc::not_found) co_return tl::unexpected(body.error());
+  if (!body && body.error().code != core::Errc::not_found) co_return std::unexpected(body.error());
   co_return id;
 }
 

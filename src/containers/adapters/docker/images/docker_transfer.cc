@@ -24,7 +24,7 @@ core::Result<void> run_transfer(const DockerTransfer& transfer) {
   }
   TRY(const CurlResponse response, send_blocking(std::move(request)));
   if (response.status > 200) {
-    return tl::unexpected(docker::error_of(
+    return std::unexpected(docker::error_of(
         {.status = static_cast<unsigned>(response.status), .fields = {}, .body = response.body}));
   }
   if (response.problem.empty()) return {};

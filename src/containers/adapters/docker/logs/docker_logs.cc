@@ -57,7 +57,7 @@ class DockerOpenLog final : public ports::OpenLog {
                                                        std::string(), ports::kLookLimit));
     if (status == 200) co_return core::Result<void>();
     CO_TRY(const DockerAnswer answer, co_await call_.finish());
-    co_return tl::unexpected(log_error(answer));
+    co_return std::unexpected(log_error(answer));
   }
 
   ports::Task<core::Result<DockerLogDecoder::Records>> read() override {

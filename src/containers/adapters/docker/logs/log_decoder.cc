@@ -36,7 +36,7 @@ core::Result<DockerLogDecoder::Records> DockerLogDecoder::feed(std::string_view 
     } else {
       taken = take_tty_line(rest, records);
     }
-    if (!taken) return tl::unexpected(taken.error());
+    if (!taken) return std::unexpected(taken.error());
     if (*taken == 0) break;
     rest.remove_prefix(*taken);
   }

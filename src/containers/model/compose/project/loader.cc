@@ -331,7 +331,7 @@ void load_env_files(Reading& reading) {
     const auto file = reading.files(file_upload_name(path));
     if (!file && is_default && file.error().code == core::Errc::not_found) return;
     const auto read = file ? read_env_file(file->content, outer, variables)
-                           : core::Result<std::size_t>(tl::unexpected(file.error()));
+                           : core::Result<std::size_t>(std::unexpected(file.error()));
     if (!read) reading.say({Severity::error, 0, 0, path, read.error().context});
     bytes += read.value_or(0);
     if (bytes <= kMostExpanded) continue;

@@ -65,7 +65,7 @@ class EnvReader {
     ++line_;
   }
 
-  tl::unexpected<core::Error> refuse(const std::string& why) const {
+  std::unexpected<core::Error> refuse(const std::string& why) const {
     return fail(Errc::invalid, fmt::format("line {}: {}", line_, why));
   }
 

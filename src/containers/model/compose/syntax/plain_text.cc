@@ -41,9 +41,9 @@ Message refusal(std::string_view before, std::string text) {
 
 }  // namespace
 
-tl::expected<std::string, Message> plain_text(std::string_view text) {
+std::expected<std::string, Message> plain_text(std::string_view text) {
   if (text.size() > kMostText) {
-    return tl::unexpected(Message{
+    return std::unexpected(Message{
         Severity::error, 0, 0, "",
         fmt::format("the file exceeds the limit of {} bytes: shorten or split it", kMostText)});
   }
@@ -52,12 +52,12 @@ tl::expected<std::string, Message> plain_text(std::string_view text) {
   plain.reserve(text.size());
   while (!text.empty()) {
     const std::size_t size = character_size(text);
-    if (size == 0) return tl::unexpected(refusal(plain, "the file is not valid UTF-8"));
+    if (size == 0) return std::unexpected(refusal(plain, "the file is not valid UTF-8"));
     if (text.front() == '\r') {
       if (!text.starts_with("\r\n")) plain += '\n';
     } else if (is_control(text.front())) {
       const auto byte = static_cast<unsigned>(text.front());
-      return tl::unexpected(
+      return std::unexpected(
           refusal(plain, fmt::format("control character {:#04x} is not allowed", byte)));
     } else {
       plain += text.substr(0, size);

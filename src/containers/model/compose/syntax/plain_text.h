@@ -1,9 +1,9 @@
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "containers/model/compose/syntax/message.h"
 
@@ -14,7 +14,7 @@ std::size_t character_size(std::string_view text);
 
 /// The text of a file with one kind of line end and without a byte order mark. Refused: too long,
 /// not UTF-8, or with characters that no text has.
-tl::expected<std::string, Message> plain_text(std::string_view text);
+std::expected<std::string, Message> plain_text(std::string_view text);
 
 /// Finds the first no-break space (U+00A0) in a place where YAML needs a space: in the indentation,
 /// or after a colon or dash. Text copied from a web page often has them, and the errors that they

@@ -185,9 +185,9 @@ std::string write_yaml(const Node& root) {
   return std::string(out.c_str()) + "\n";
 }
 
-tl::expected<Node, Message> read_yaml(std::string_view text) {
+std::expected<Node, Message> read_yaml(std::string_view text) {
   const auto plain = plain_text(text);
-  if (!plain) return tl::unexpected(plain.error());
+  if (!plain) return std::unexpected(plain.error());
   Events events;
   try {
     std::istringstream stream(*plain);
@@ -195,10 +195,10 @@ tl::expected<Node, Message> read_yaml(std::string_view text) {
     while (parser.HandleNextDocument(events)) {
     }
   } catch (const YAML::Exception& error) {
-    if (events.refusal()) return tl::unexpected(*events.refusal());
+    if (events.refusal()) return std::unexpected(*events.refusal());
     const Spot at = spot_of(error.mark);
-    return tl::unexpected(Message{Severity::error, at.line, at.column, "",
-                                  explain(error.msg, source_line(*plain, at.line))});
+    return std::unexpected(Message{Severity::error, at.line, at.column, "",
+                                   explain(error.msg, source_line(*plain, at.line))});
   }
   return events.tree().take();
 }

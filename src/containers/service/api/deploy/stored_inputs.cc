@@ -10,7 +10,8 @@
 namespace drivers {
 namespace {
 
-tl::unexpected<core::Error> undecryptable_input(const std::string& name, const core::Error& error) {
+std::unexpected<core::Error> undecryptable_input(const std::string& name,
+                                                 const core::Error& error) {
   return core::fail(error.code, fmt::format("cannot keep the stack's input {}: {}; run `clouduler "
                                             "stack deploy` in the project directory",
                                             name, error.context));

@@ -128,7 +128,7 @@ ports::Task<core::Result<api::NetworkSettings>> set_network_settings(
       co_return changed_network_settings(*call.service.view(), view->network.settings);
     }
     if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxSettingsAttempts) {
-      co_return tl::unexpected(refusal(outcome.verdict, "the network settings"));
+      co_return std::unexpected(refusal(outcome.verdict, "the network settings"));
     }
   }
 }
@@ -141,7 +141,7 @@ ports::Task<core::Result<api::Network>> create_cluster_network(ApiCall& call,
   CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
   if (!outcome.holds()) {
     CO_TRY_VOID(check_create(*call.service.view(), call.name, command.is_internal));
-    co_return tl::unexpected(refusal(outcome.verdict, "network " + call.name));
+    co_return std::unexpected(refusal(outcome.verdict, "network " + call.name));
   }
   co_return existing_network(*call.service.view(), call.name);
 }
@@ -152,7 +152,7 @@ ports::Task<core::Result<api::Removed>> remove_cluster_network(ApiCall& call) {
   CO_TRY(const cmdlog::Outcome outcome, co_await call.service.propose(command));
   if (!outcome.holds()) {
     CO_TRY_VOID(check_remove(*call.service.view(), call.name));
-    co_return tl::unexpected(refusal(outcome.verdict, "network " + call.name));
+    co_return std::unexpected(refusal(outcome.verdict, "network " + call.name));
   }
   co_return api::Removed{call.name};
 }

@@ -43,7 +43,7 @@ std::vector<api::RebalancedNode> node_loads(const container::State& state,
   return nodes;
 }
 
-tl::unexpected<core::Error> malformed_moves() {
+std::unexpected<core::Error> malformed_moves() {
   return core::fail(core::Errc::invalid,
                     fmt::format("'moves' must be a list of 1 to {} moves, each as GET "
                                 "/v1/rebalance returned it",

@@ -195,7 +195,7 @@ DeployTask preview_deploy(const ApiCall& call, const api::Deploy& asked, DeployR
   }
   DeployPlan plan = co_await plan_deploy(call, asked, std::move(requested), std::move(skipped));
   if (!plan.settled && plan.settled.error().code != core::Errc::conflict) {
-    co_return tl::unexpected(plan.settled.error());
+    co_return std::unexpected(plan.settled.error());
   }
   DeployRequest& draft = plan.draft;
   const container::StatePtr view = call.service.view();
@@ -263,7 +263,7 @@ DeployTask pull_and_propose(const ApiCall& call, const api::Deploy& asked, Deplo
   Words& warnings = draft.warnings;
   if (const auto view = call.service.view(); !asked.force && view->stacks.contains(name)) {
     const auto settled = co_await settle_deploy(call, view, draft.command, false);
-    if (!settled) co_return tl::unexpected(settled.error());
+    if (!settled) co_return std::unexpected(settled.error());
   }
   auto pulling = pull_images(call.service, call.timers,
                              images_needed(*call.service.view(), name, draft.command.spec),
@@ -402,7 +402,7 @@ ports::Task<core::Result<api::ServiceScaled>> scale_service(ApiCall& call, api::
     response.version = outcome.value;
     if (outcome.holds()) co_return response;
     if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxPlanAttempts) {
-      co_return tl::unexpected(refusal(outcome.verdict, "stack " + id.stack));
+      co_return std::unexpected(refusal(outcome.verdict, "stack " + id.stack));
     }
   }
 }

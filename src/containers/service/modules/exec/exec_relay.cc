@@ -65,11 +65,11 @@ ports::Task<void> ExecRelay::relay_output() {
     if (!is_sent || frames.is_last) co_return;
     const ExecRead request{remote_.session};
     auto next = co_await call(request);
-    if (input_error_) next = tl::unexpected(*input_error_);
+    if (input_error_) next = std::unexpected(*input_error_);
     if (next) {
       frames = std::move(*next);
     } else {
-      frames = {.bytes = exec_result_frame(tl::unexpected(next.error())), .is_last = true};
+      frames = {.bytes = exec_result_frame(std::unexpected(next.error())), .is_last = true};
     }
   }
 }

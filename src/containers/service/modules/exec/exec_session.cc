@@ -53,7 +53,7 @@ ports::Task<void> ExecSession::pump_output(std::shared_ptr<ExecSession> self) {
     if (self->is_closed_) co_return;
     const auto output = co_await self->process_->read();
     if (self->is_closed_) co_return;
-    if (!output) result = tl::unexpected(output.error());
+    if (!output) result = std::unexpected(output.error());
     if (!output || output->bytes.empty()) break;
     const Kind kind = output->is_stderr ? Kind::error_output : Kind::output;
     self->queue_output(container::exec_frame_bytes(kind, output->bytes));

@@ -41,7 +41,7 @@ Task<Result<bool>> ImageCleaner::remove_one() {
   for (const std::string& name : names) {
     const auto id = co_await images_.find(name);
     // Docker rejects a malformed name, and no image can have one.
-    if (!id && id.error().code != core::Errc::invalid) co_return tl::unexpected(id.error());
+    if (!id && id.error().code != core::Errc::invalid) co_return std::unexpected(id.error());
     if (id && *id) inputs.needed.insert(**id);
   }
   CO_TRY(inputs.present, co_await images_.list());

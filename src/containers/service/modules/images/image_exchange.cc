@@ -83,7 +83,7 @@ Task<Result<void>> ImageExchange::fetch_from_any(std::string id) {
     error = {Errc::unavailable, fmt::format("cannot copy image {} from node {}: {}", id, source,
                                             fetched.error().context)};
   }
-  co_return tl::unexpected(error);
+  co_return std::unexpected(error);
 }
 
 /// Waits while the source saves the image, and retries a request that got no response.

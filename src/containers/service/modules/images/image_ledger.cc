@@ -41,7 +41,7 @@ Task<Result<void>> ImageLedger::add(std::string name, Download download) {
   if (before) {
     recorded = co_await record(name, std::move(*before));
   } else {
-    recorded = tl::unexpected(before.error());
+    recorded = std::unexpected(before.error());
   }
   if (!recorded) {
     context_.log_warning(fmt::format("cannot record image {} for the image clean-up: {}", name,
@@ -62,7 +62,7 @@ Task<Result<void>> ImageLedger::remove(std::string id) {
   // A reference may have moved to another image since it was recorded, so the current ones count.
   const auto present = co_await images_.list();
   Result<void> done;
-  if (!present) done = tl::unexpected(present.error());
+  if (!present) done = std::unexpected(present.error());
   container::Words references;
   if (present && present->contains(id)) references = present->at(id);
   if (references.empty()) references.push_back(id);
@@ -103,7 +103,7 @@ Task<void> ImageLedger::load() {
   const auto bytes = co_await file_.read();
   if (saved_) co_return;
   Result<container::OwnedImages> stored;
-  if (!bytes) stored = tl::unexpected(bytes.error());
+  if (!bytes) stored = std::unexpected(bytes.error());
   if (bytes && *bytes) stored = container::decode_owned_images(**bytes);
   if (stored) {
     owned_ = std::move(*stored);

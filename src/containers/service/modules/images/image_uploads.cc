@@ -142,7 +142,7 @@ Task<Result<void>> ImageUploads::copy_to(NodeId node, std::string id) {
   for (int failures = 0;;) {
     const auto status = co_await context_.service.pull(node, request);
     failures = status ? 0 : failures + 1;
-    if (failures == kMaxFailedPolls) co_return tl::unexpected(status.error());
+    if (failures == kMaxFailedPolls) co_return std::unexpected(status.error());
     if (!status || status->state == PullStatus::State::pulling) continue;
     if (status->state == PullStatus::State::present) co_return Result<void>();
     co_return core::fail(Errc::unavailable, status->error);

@@ -104,7 +104,7 @@ ports::Task<core::Result<PreviousLog>> LogTexts::local_previous(PreviousLogReque
   if (ended) {
     const auto log = co_await exit_logs_.read(ended->run, ended->id);
     if (log) co_return PreviousLog{.epoch = log->run.epoch, .text = log->text(request.lines)};
-    if (log.error().code != core::Errc::not_found) co_return tl::unexpected(log.error());
+    if (log.error().code != core::Errc::not_found) co_return std::unexpected(log.error());
   }
   const SavedLog* last = nullptr;
   for (const SavedLog& log : exit_logs_.saved()) {

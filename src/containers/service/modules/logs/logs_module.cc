@@ -23,7 +23,7 @@ constexpr core::Time kLogIdlePause = std::chrono::milliseconds(100);
 // Keeps proxies and clients from closing a quiet response.
 constexpr core::Time kLogKeepAlive = std::chrono::seconds(10);
 
-tl::unexpected<core::Error> no_such_selection(const LogSelector& selector) {
+std::unexpected<core::Error> no_such_selection(const LogSelector& selector) {
   if (selector.service.empty()) return no_such("stack", selector.stack);
   const std::string service = selector.stack + "." + selector.service;
   if (selector.slot == 0) return no_such("service", service);

@@ -112,7 +112,7 @@ Task<Result<api::OneOffStarted>> RunModule::start(OneOffRequest request) {
   if (outcome.holds() || exists()) co_return response;
   // The log returns no reason. Planning again finds a writer that came first.
   CO_TRY_VOID(plan_one_off(*context_.service.view(), context_.secrets, request));
-  co_return tl::unexpected(refusal(outcome.verdict, "stack " + instance.stack));
+  co_return std::unexpected(refusal(outcome.verdict, "stack " + instance.stack));
 }
 
 Task<void> RunModule::run() {

@@ -39,7 +39,7 @@ core::Result<NewDisk> device_of_node(std::string node, std::string device) {
 /// The device that the node must resolve, unless `disk` names an OSD.
 core::Result<std::vector<NewDisk>> named_devices(const std::string& node, const std::string& disk) {
   if (!disk.starts_with('/')) return {};
-  return device_of_node(node, disk).map([](const NewDisk& one) { return std::vector{one}; });
+  return device_of_node(node, disk).transform([](const NewDisk& one) { return std::vector{one}; });
 }
 
 core::Result<std::vector<NewDisk>> new_disks_of(const std::vector<api::NodeDevice>& list) {
@@ -94,7 +94,7 @@ ports::Task<ChangeResult> plan_new_disks(ApiCall& call, std::vector<api::NodeDev
   co_return plan_storage_init(view->ceph, disks, surveys, storage.context().random);
 }
 
-tl::unexpected<core::Error> plan_has_changed() {
+std::unexpected<core::Error> plan_has_changed() {
   return core::fail(Errc::conflict, "the plan has changed since it was confirmed",
                     "nothing was changed; repeat the command to see the new plan");
 }
@@ -192,7 +192,7 @@ StoragePlanTask record_change(ApiCall& call, api::StorageConsent consent, Change
 
 }  // namespace
 
-tl::unexpected<core::Error> no_storage() {
+std::unexpected<core::Error> no_storage() {
   return core::fail(Errc::conflict, "the cluster has no storage of its own",
                     "set it up with `clouduler storage init`");
 }

@@ -26,7 +26,7 @@ ports::Task<core::Result<api::StoragePool>> create_storage_pool(ApiCall& call,
                                                                 api::NewStoragePool pool);
 
 /// The refusal of a cluster that has not run `storage init`.
-tl::unexpected<core::Error> no_storage();
+std::unexpected<core::Error> no_storage();
 
 /// Fails if the storage needs the node's machine. Returns a warning if the node has disks in it.
 ports::Task<core::Result<std::string>> check_storage_without(ApiCall& call, std::string node);

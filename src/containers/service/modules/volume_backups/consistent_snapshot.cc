@@ -18,7 +18,7 @@ using WriterCalls = TaskGroup<core::NodeId, Result<std::uint64_t>>;
 Task<Result<void>> first_writer_error(WriterCalls calls) {
   const auto results = co_await calls.results();
   for (const auto& result : results) {
-    if (!result.second) co_return tl::unexpected(result.second.error());
+    if (!result.second) co_return std::unexpected(result.second.error());
   }
   co_return Result<void>();
 }

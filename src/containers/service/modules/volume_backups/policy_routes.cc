@@ -248,13 +248,13 @@ Task<Result<api::VolumeQuota>> set_volume_quota(ApiCall& call, api::NewVolumeQuo
   const auto used =
       co_await send_quota_call(backup_context_of(call), command.volume, command.quota_bytes);
   if (!used && request.bytes && !quota_keeper_of(*view, command.volume).empty()) {
-    co_return tl::unexpected(used.error());
+    co_return std::unexpected(used.error());
   }
   const auto stored = co_await propose_volume_policy(call, command);
   if (!stored) {  // No node corrects the quota of a volume whose policy has none.
     const std::uint64_t previous = policy_of(*view, command.volume).quota_bytes.value_or(0);
     (void)co_await send_quota_call(backup_context_of(call), command.volume, previous);
-    co_return tl::unexpected(stored.error());
+    co_return std::unexpected(stored.error());
   }
   co_return volume_quota(command.volume, *command.quota_bytes, used);
 }

@@ -73,7 +73,7 @@ Task<void> VolumeBackupsModule::begin_due_backup() {
   std::erase_if(attempts_,
                 [&view](const auto& one) { return !view->volumes.rows.contains(one.first); });
   auto job = plan_backup_job(*view, *group);
-  Result<core::Index> begun = job.map([](const VolumeJob&) { return core::Index{}; });
+  Result<core::Index> begun = job.transform([](const VolumeJob&) { return core::Index{}; });
   if (job) begun = co_await begin(std::move(*job), view->applied);
   if (!begun && (begun.error().code == Errc::unavailable || begun.error().code == Errc::unknown)) {
     co_return;

@@ -26,7 +26,7 @@ core::Time health_recovery_time(const container::State& state, const std::string
          kHealthCheckMargin;
 }
 
-tl::unexpected<core::Error> freeze_has_lapsed() {
+std::unexpected<core::Error> freeze_has_lapsed() {
   return core::fail(Errc::conflict, "the writers were thawed before the snapshot was complete",
                     "if this repeats, raise the setting volume_backups.freeze_timeout");
 }

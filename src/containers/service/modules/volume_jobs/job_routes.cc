@@ -181,7 +181,7 @@ VolumeJobTask begin_volume_job(ApiCall& call, api::NewVolumeJob asked) {
     response.id = outcome.value;
     if (outcome.holds()) co_return response;
     if (proposals == kMaxJobProposals) {
-      co_return tl::unexpected(refusal(outcome.verdict, "volume " + name));
+      co_return std::unexpected(refusal(outcome.verdict, "volume " + name));
     }
   }
 }

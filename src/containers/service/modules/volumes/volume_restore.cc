@@ -67,7 +67,7 @@ ports::Task<core::Result<api::VolumeRecordsRestored>> propose_saved_rows(
       co_return response;
     }
     if (outcome.verdict != cmdlog::Verdict::changed_since || attempt == kMaxRestoreAttempts) {
-      co_return tl::unexpected(refusal(outcome.verdict, "the volumes"));
+      co_return std::unexpected(refusal(outcome.verdict, "the volumes"));
     }
   }
 }

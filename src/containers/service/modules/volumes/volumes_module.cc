@@ -51,7 +51,7 @@ Result<http::Query> volume_query(const ApiCall& call, const container::Words& na
   return *query;
 }
 
-tl::unexpected<core::Error> refuse_mounted(const std::string& volume, const std::string& detail) {
+std::unexpected<core::Error> refuse_mounted(const std::string& volume, const std::string& detail) {
   return core::fail(Errc::conflict,
                     fmt::format("volume '{}' is mounted by a container{}; retry when that "
                                 "container has been removed",
@@ -154,10 +154,10 @@ VolumeRemovalTask VolumesModule::remove(VolumeRemovalRequest request) {
   CO_TRY(Survey found, co_await survey(request.node, request.name));
   const container::StatePtr view = context_.service.view();
   const auto key = select_volume(*view, request.name, request.node);
-  if (!key && key.error().code != Errc::not_found) co_return tl::unexpected(key.error());
+  if (!key && key.error().code != Errc::not_found) co_return std::unexpected(key.error());
   if (request.removal == Removal::forget) {
     CO_TRY_VOID(view->cluster.require(container::feature::kVolumeRows.named("--forget")));
-    if (!key) co_return tl::unexpected(key.error());
+    if (!key) co_return std::unexpected(key.error());
     co_return co_await remove_recorded(std::move(request), *key);
   }
   container::Words holders = unrecorded_holders(*view, found.volumes);
@@ -228,7 +228,7 @@ VolumeRemovalTask VolumesModule::remove_recorded(VolumeRemovalRequest request, V
   const container::StatePtr after = context_.service.view();
   const auto row = after->volumes.rows.find(key);
   if (row == after->volumes.rows.end() || row->second.phase != container::VolumePhase::deleting) {
-    co_return tl::unexpected(done.error());
+    co_return std::unexpected(done.error());
   }
   co_return core::fail(done.error(),
                        fmt::format("the removal of volume '{}' has begun but not finished ({}); "
@@ -248,7 +248,7 @@ Task<Result<container::Words>> VolumesModule::check_other_nodes(VolumeKey key) {
   container::Words warnings;
   for (const auto& [id, response] : responses) {
     if (response) continue;
-    if (response.error().code == Errc::conflict) co_return tl::unexpected(response.error());
+    if (response.error().code == Errc::conflict) co_return std::unexpected(response.error());
     warnings.push_back(fmt::format("cannot check whether a container on node {} mounted it: {}",
                                    view->nodes.at(id).name, response.error().context));
   }
@@ -279,7 +279,7 @@ Task<Result<VolumesModule::Entries>> VolumesModule::serve(VolumesRequest request
   }
   if (request.name.empty() || entries.empty()) co_return no_such("volume", request.name);
   if (!recorded_name(*view, node_name(*view, status.self), request.name).empty()) {
-    co_return tl::unexpected(refusal(cmdlog::Verdict::changed_since, "volume " + request.name));
+    co_return std::unexpected(refusal(cmdlog::Verdict::changed_since, "volume " + request.name));
   }
   CO_TRY_VOID(co_await remove_here(entries.front()));
   co_return entries;
@@ -363,7 +363,7 @@ Task<Result<void>> VolumesModule::change_rows(container::VolumeChanges changes, 
   container::ChangeVolumes command{std::move(changes), context_.timers.wall_now()};
   CO_TRY(const cmdlog::Outcome outcome, co_await context_.service.propose(std::move(command)));
   if (outcome.holds()) co_return Result<void>();
-  co_return tl::unexpected(refusal(outcome.verdict, "volume " + name));
+  co_return std::unexpected(refusal(outcome.verdict, "volume " + name));
 }
 
 }  // namespace drivers

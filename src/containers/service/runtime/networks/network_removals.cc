@@ -39,7 +39,7 @@ ports::Task<core::Result<bool>> NetworkRemovals::remove_if_unneeded(std::string 
   const auto removed = co_await ports_.engine.remove_network(std::move(name));
   pending_.erase(number);
   ended_.notify_all();
-  if (!removed) co_return tl::unexpected(removed.error());
+  if (!removed) co_return std::unexpected(removed.error());
   co_return true;
 }
 

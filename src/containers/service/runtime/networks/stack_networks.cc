@@ -36,8 +36,8 @@ bool is_in_the_way(const ports::NetworkConfig& other, const ports::NetworkConfig
   return taken && needed && taken->is_valid() && taken->overlaps(*needed);
 }
 
-tl::unexpected<core::Error> blocked_by(const ports::NetworkConfig& other,
-                                       const ports::NetworkConfig& wanted, const char* reason) {
+std::unexpected<core::Error> blocked_by(const ports::NetworkConfig& other,
+                                        const ports::NetworkConfig& wanted, const char* reason) {
   const std::string& subnet = other.addressing.subnet;
   return core::fail(
       Errc::conflict,
@@ -83,7 +83,7 @@ Task<Result<void>> remove_leftovers(ports::ContainerEngine& engine, ports::Netwo
     if (!removed && removed.error().code == Errc::conflict) {
       co_return blocked_by(other, wanted, "is in use");
     }
-    if (!removed) co_return tl::unexpected(removed.error());
+    if (!removed) co_return std::unexpected(removed.error());
     log(fmt::format("removed Docker's unused network {} ({}) to create network {}", other.name,
                     other.addressing.subnet, wanted.name));
   }
@@ -103,7 +103,7 @@ Task<Result<NetworkSpec>> ensure(ports::ContainerEngine& engine, NetworkRemovals
     CO_TRY_VOID(co_await remove_leftovers(engine, config, std::move(log)));
     existing = co_await engine.ensure_network(config);
   }
-  if (!existing) co_return tl::unexpected(existing.error());
+  if (!existing) co_return std::unexpected(existing.error());
   if (!can_serve_as(*existing, config)) co_return blocked_by(*existing, config, "was just created");
   co_return NetworkSpec{.name = existing->name,
                         .is_internal = existing->is_internal,
@@ -120,7 +120,7 @@ Task<Result<NetworkSpec>> ensure_or_recreate(ports::ContainerEngine& engine,
   const auto removed = co_await engine.remove_network(wanted.name);
   if (removed) co_return co_await ensure(engine, removals, std::move(config), std::move(log));
   if (removed.error().code == Errc::conflict) co_return existing;
-  co_return tl::unexpected(removed.error());
+  co_return std::unexpected(removed.error());
 }
 
 /// Adds the settings of a cluster network's bridge that are no reason to recreate it.

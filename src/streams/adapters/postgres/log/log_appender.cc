@@ -58,7 +58,7 @@ core::Result<Index> LogAppender::append(const std::vector<std::string>& batch,
     bool is_worth_a_try = true;
     if (error.end == SqlEnd::raced) {
       auto found = look_around(attempt, batch);
-      if (!found) return tl::unexpected(std::move(found.error()));
+      if (!found) return std::unexpected(std::move(found.error()));
       if (*found) return **found;
     } else if (error.end == SqlEnd::blocked) {
       (void)end_blockers(session_, "log");
@@ -74,7 +74,7 @@ core::Result<Index> LogAppender::append(const std::vector<std::string>& batch,
     }
     const bool is_late = is_stopping_ || std::chrono::steady_clock::now() >= deadline;
     if (is_worth_a_try && !is_late) continue;
-    return tl::unexpected(error_about(attempt.unsure ? *attempt.unsure : error));
+    return std::unexpected(error_about(attempt.unsure ? *attempt.unsure : error));
   }
 }
 
@@ -101,7 +101,7 @@ SqlResult<LogAppender::Tried> LogAppender::try_insert(const Attempt& attempt) {
       {sql_number(core::raw(draft.after.last)), sql_number(draft.after.checksum),
        sql_numbers(checksums), sql_byte_strings(payloads), sql_text(session_.place().channel()),
        sql_text(attempt.server)});
-  if (!rows) return tl::unexpected(rows.error());
+  if (!rows) return std::unexpected(rows.error());
   if (rows->bytes(0, 2) != attempt.server) {
     server_.note(rows->bytes(0, 2));
     session_.disconnect();  // This connection may be the outdated one.
@@ -109,15 +109,15 @@ SqlResult<LogAppender::Tried> LogAppender::try_insert(const Attempt& attempt) {
   }
   if (rows->number(0, 0) == 0) return Tried::no_predecessor;
   if (!session_.was_warned()) return Tried::inserted;
-  return tl::unexpected(unreplicated_commit());
+  return std::unexpected(unreplicated_commit());
 }
 
 /// Writes no entry. An attempt without a response may have reached this server through its
 /// predecessor, and then counts as a success.
 core::Result<Index> LogAppender::end_on_other_server(const Attempt& attempt) {
-  if (!attempt.unsure) return tl::unexpected(error_about(server_changed()));
+  if (!attempt.unsure) return std::unexpected(error_about(server_changed()));
   const auto confirmed = confirm(session_, attempt.draft.end());
-  if (!confirmed || !*confirmed) return tl::unexpected(error_about(*attempt.unsure));
+  if (!confirmed || !*confirmed) return std::unexpected(error_about(*attempt.unsure));
   note_durable(attempt.draft);
   return attempt.draft.entries.front().index;
 }
@@ -134,7 +134,7 @@ SqlResult<LogGlimpse> LogAppender::look_at(const Attempt& attempt) {
                   "FROM {0}, ends WHERE idx BETWEEN $1 AND $2 OR idx = newest ORDER BY idx",
                   log),
       {sql_number(core::raw(draft.after.last)), sql_number(core::raw(compared))});
-  if (!rows) return tl::unexpected(rows.error());
+  if (!rows) return std::unexpected(rows.error());
   LogGlimpse glimpse;
   for (std::size_t row = 0; row < rows->size(); ++row) {
     const Index index{rows->number(row, 0)};
@@ -158,7 +158,7 @@ core::Result<std::optional<Index>> LogAppender::look_around(Attempt& attempt,
   const auto seen = look_at(attempt);
   if (!seen) {
     if (!attempt.unsure && seen.error().end != SqlEnd::lost) {
-      return tl::unexpected(error_about(seen.error()));
+      return std::unexpected(error_about(seen.error()));
     }
     pause();
     return Found();
@@ -176,7 +176,7 @@ core::Result<std::optional<Index>> LogAppender::look_around(Attempt& attempt,
         return Found(draft.entries.front().index);
       }
       case DraftFate::unseen:
-        return tl::unexpected(error_about(
+        return std::unexpected(error_about(
             {SqlEnd::lost,
              attempt.unsure->text +
                  ", and the command log was truncated before the outcome could be checked"}));

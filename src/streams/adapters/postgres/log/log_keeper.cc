@@ -24,7 +24,7 @@ core::Result<void> LogKeeper::store_snapshot(const ports::LogSnapshot& snapshot,
   if (stored) return {};
   // A transaction that is left open ends with its connection.
   session_.disconnect();
-  return tl::unexpected(
+  return std::unexpected(
       error_of(stored.error(), SqlUse::changes, "store a snapshot in", session_.place().name));
 }
 
@@ -40,7 +40,7 @@ core::Result<void> LogKeeper::replace(const ports::LogSnapshot& snapshot,
         fmt::format("cannot replace the command log in PostgreSQL {}: it already reaches entry {}",
                     name, core::raw(snapshot.index)));
   }
-  return tl::unexpected(
+  return std::unexpected(
       error_of(replaced.error(), SqlUse::changes, "replace the command log in", name));
 }
 
@@ -59,12 +59,12 @@ SqlResult<bool> LogKeeper::begin_with_snapshot(const ports::LogSnapshot& snapsho
                                                const std::string& expected_server) {
   const PostgresPlace& place = session_.place();
   const SqlParameter index = sql_number(core::raw(snapshot.index));
-  if (auto begun = step("BEGIN"); !begun) return tl::unexpected(begun.error());
+  if (auto begun = step("BEGIN"); !begun) return std::unexpected(begun.error());
   const auto server = step("SELECT " + server_identity_sql(place));
-  if (!server) return tl::unexpected(server.error());
+  if (!server) return std::unexpected(server.error());
   if (server->bytes(0, 0) != expected_server) {
     server_.note(server->bytes(0, 0));
-    return tl::unexpected(server_changed());
+    return std::unexpected(server_changed());
   }
   const auto added =
       step(fmt::format("INSERT INTO {0} SELECT $1, $2 WHERE {1} AND {2} IS NOT NULL AND "
@@ -72,14 +72,14 @@ SqlResult<bool> LogKeeper::begin_with_snapshot(const ports::LogSnapshot& snapsho
                        place.table("snapshot"), safely_written(), kLimitPauses),
            {index, sql_number(snapshot.checksum)});
   // Another node that stores the same one at this moment does as well.
-  if (!added) return tl::unexpected(added.error());
+  if (!added) return std::unexpected(added.error());
   if (added->size() == 0) return false;
   std::uint64_t number = 0;
   for (const std::string& part : snapshot.parts) {
     auto stored =
         step(fmt::format("INSERT INTO {} VALUES ($1, $2, $3)", place.table("snapshot_part")),
              {index, sql_number(++number), sql_bytes(part)});
-    if (!stored) return tl::unexpected(stored.error());
+    if (!stored) return std::unexpected(stored.error());
   }
   return true;
 }
@@ -87,17 +87,17 @@ SqlResult<bool> LogKeeper::begin_with_snapshot(const ports::LogSnapshot& snapsho
 SqlResult<void> LogKeeper::store_in_transaction(const ports::LogSnapshot& snapshot,
                                                 const std::string& expected_server) {
   const auto is_added = begin_with_snapshot(snapshot, expected_server);
-  if (!is_added) return tl::unexpected(is_added.error());
+  if (!is_added) return std::unexpected(is_added.error());
   if (!*is_added) {
     auto ended = step("ROLLBACK");
-    return ended ? SqlResult<void>() : SqlResult<void>(tl::unexpected(ended.error()));
+    return ended ? SqlResult<void>() : SqlResult<void>(std::unexpected(ended.error()));
   }
   auto dropped =
       step(fmt::format("DELETE FROM {} WHERE idx < $1", session_.place().table("snapshot")),
            {sql_number(core::raw(snapshot.index))});
-  if (!dropped) return tl::unexpected(dropped.error());
+  if (!dropped) return std::unexpected(dropped.error());
   auto committed = session_.run("COMMIT");
-  if (!committed) return tl::unexpected(committed.error());
+  if (!committed) return std::unexpected(committed.error());
   return {};
 }
 
@@ -105,8 +105,8 @@ SqlResult<void> LogKeeper::store_in_transaction(const ports::LogSnapshot& snapsh
 SqlResult<void> LogKeeper::replace_in_transaction(const ports::LogSnapshot& snapshot,
                                                   const std::string& expected_server) {
   const auto is_added = begin_with_snapshot(snapshot, expected_server);
-  if (!is_added) return tl::unexpected(is_added.error());
-  if (!*is_added) return tl::unexpected(SqlError{SqlEnd::raced, "a newer snapshot exists"});
+  if (!is_added) return std::unexpected(is_added.error());
+  if (!*is_added) return std::unexpected(SqlError{SqlEnd::raced, "a newer snapshot exists"});
   // One message takes the lock and commits: running nodes terminate a session that holds this lock
   // while it waits for its client.
   const PostgresPlace& place = session_.place();
@@ -122,15 +122,15 @@ SqlResult<void> LogKeeper::replace_in_transaction(const ports::LogSnapshot& snap
       "COMMIT",
       place.table("log"), place.table("snapshot"), core::raw(snapshot.index),
       static_cast<std::int64_t>(snapshot.checksum), place.channel(), kReplaceLockTimeoutMs));
-  if (!committed) return tl::unexpected(committed.error());
-  if (session_.was_warned()) return tl::unexpected(unreplicated_commit());
+  if (!committed) return std::unexpected(committed.error());
+  if (session_.was_warned()) return std::unexpected(unreplicated_commit());
   return {};
 }
 
 core::Result<bool> LogKeeper::truncate(core::Index upto, std::size_t limit) {
   const PostgresPlace& place = session_.place();
   const auto failed = [&](const SqlError& error) {
-    return tl::unexpected(
+    return std::unexpected(
         error_of(error, SqlUse::changes, "truncate the command log in", place.name));
   };
   const auto stored =

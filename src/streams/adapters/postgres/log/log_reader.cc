@@ -42,14 +42,14 @@ core::Result<Entries> LogReader::read(Index after, std::size_t limit) {
           kServer, server_identity_sql(session_.place()), session_.place().table("log")),
       {sql_number(core::raw(after)), sql_number(limit + 1), sql_number(kMostBytes)});
   if (!rows) {
-    return tl::unexpected(
+    return std::unexpected(
         error_of(rows.error(), SqlUse::looks, "read the command log in", session_.place().name));
   }
   if (rows->size() == 0 || Index{rows->number(0, 0)} != after) return nothing_after(after);
   if (known_server_.note(rows->bytes(0, 4))) {
     session_.disconnect();  // This connection may be the outdated one.
-    return tl::unexpected(error_of(server_changed(), SqlUse::looks, "read the command log in",
-                                   session_.place().name));
+    return std::unexpected(error_of(server_changed(), SqlUse::looks, "read the command log in",
+                                    session_.place().name));
   }
   const std::size_t last = rows->size() - 1;
   const LogEnd end{Index{rows->number(last, 0)}, rows->number(last, 1)};
@@ -89,7 +89,7 @@ core::Result<Entries> LogReader::nothing_after(Index after) {
       "SELECT min(idx), max(idx), pg_is_in_recovery()::int::bigint FROM {} HAVING count(*) > 0",
       log));
   if (!rows) {
-    return tl::unexpected(
+    return std::unexpected(
         error_of(rows.error(), SqlUse::looks, "read the command log in", session_.place().name));
   }
   // A pooler may lead elsewhere than where the connection was judged.
@@ -124,7 +124,7 @@ core::Result<std::optional<ports::LogSnapshot>> LogReader::load_snapshot() {
                                "WHERE idx = (SELECT max(idx) FROM {0}) ORDER BY number",
                                place.table("snapshot"), place.table("snapshot_part")));
   if (!rows) {
-    return tl::unexpected(
+    return std::unexpected(
         error_of(rows.error(), SqlUse::looks, "read the snapshot in", place.name));
   }
   if (rows->size() == 0) return Snapshot();
@@ -141,7 +141,7 @@ core::Result<void> LogReader::find_end() {
                   "(SELECT idx, checksum FROM {} ORDER BY idx DESC LIMIT 1) AS newest ON true",
                   server_identity_sql(session_.place()), session_.place().table("log")));
   if (!rows) {
-    return tl::unexpected(
+    return std::unexpected(
         error_of(rows.error(), SqlUse::looks, "read the command log in", session_.place().name));
   }
   known_server_.note(rows->bytes(0, 2));

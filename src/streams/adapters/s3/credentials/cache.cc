@@ -123,7 +123,7 @@ void CredentialCache::refresh() {
     state_.credentials = fetched->credentials;
     is_requested_ = false;  // Requests during the fetch were about the previous credentials.
   } else if (!had_credentials) {
-    state_.credentials = tl::unexpected<core::Error>(fetched.error());
+    state_.credentials = std::unexpected<core::Error>(fetched.error());
   }
   state_.attempts += 1;
   lock.unlock();

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxErrorCodeBytes = 64;
 
-tl::unexpected<core::Error> malformed_document(const std::string& reason) {
+std::unexpected<core::Error> malformed_document(const std::string& reason) {
   return core::fail(core::Errc::unavailable, "the response is malformed: " + reason);
 }
 

@@ -194,7 +194,7 @@ class Chain {
                                            key, text, maximum));
   }
 
-  tl::unexpected<core::Error> unsupported(const char* key) const {
+  std::unexpected<core::Error> unsupported(const char* key) const {
     return fail(Errc::invalid,
                 fmt::format("S3 credentials from {0} of profile {1} are not supported; use another "
                             "profile with the line: credential_process = aws configure "

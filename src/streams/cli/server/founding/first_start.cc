@@ -68,7 +68,7 @@ ports::Task<int> check_first_start(const ServeOptions& options, core::Result<voi
 core::Result<void> check_may_create_log(const ServeOptions& options) {
   if (options.meta.in_memory) return {};
   const auto exists = has_command_log(options.meta);
-  if (!exists && options.meta.postgres) return tl::unexpected(exists.error());
+  if (!exists && options.meta.postgres) return std::unexpected(exists.error());
   if (exists.value_or(true)) return {};  // Opening the file explains why its path is unusable.
   // An interrupted conversion refuses a missing file with its own remedy.
   if (!options.meta.postgres && has_unfinished_conversion(options)) return {};

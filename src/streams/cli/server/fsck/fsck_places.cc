@@ -83,7 +83,7 @@ ports::Task<core::Result<void>> check_places(drivers::Checker& checker, drivers:
   OpenPlaces places;
   auto wals = open_wals(options.wal, is_running, lines, timers, places);
   if (!wals && wals.error().code == core::Errc::conflict) {
-    co_return tl::unexpected<core::Error>(wals.error());
+    co_return std::unexpected<core::Error>(wals.error());
   }
   if (wals) {
     places.wals = std::move(*wals);

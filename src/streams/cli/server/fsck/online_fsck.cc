@@ -46,7 +46,7 @@ class LogOfLogicThread final : public ports::CommandLog {
   ports::Task<core::Result<void>> truncate(core::Index) override { co_return only_read(); }
 
  private:
-  static tl::unexpected<core::Error> only_read() {
+  static std::unexpected<core::Error> only_read() {
     return core::fail(core::Errc::invalid, "the command log is read-only during fsck");
   }
 

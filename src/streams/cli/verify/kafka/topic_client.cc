@@ -29,7 +29,7 @@ Heard hear_partition(std::string_view body) {
 
 /// `as_good`: what is said if an earlier try has done it.
 Heard error_in(const core::Result<std::vector<kafka::TopicOutcome>>& topics, ErrorCode as_good) {
-  if (!topics) return tl::unexpected<core::Error>(topics.error());
+  if (!topics) return std::unexpected<core::Error>(topics.error());
   if (topics->size() != 1) return about_nothing();
   return topics->front().error == as_good ? ErrorCode::none : topics->front().error;
 }
@@ -67,9 +67,9 @@ TopicClient::Answer<void> TopicClient::insist(Addressee to, kafka::Question ques
     // Not all nodes know of a new topic at once.
     const bool is_unheard_of =
         why.code == core::Errc::not_found || heard == ErrorCode::unknown_topic_or_partition;
-    if (!may_pass(why) && !is_unheard_of) co_return tl::unexpected<core::Error>(std::move(why));
+    if (!may_pass(why) && !is_unheard_of) co_return std::unexpected<core::Error>(std::move(why));
     const bool goes_on = co_await patience.wait();
-    if (!goes_on) co_return tl::unexpected<core::Error>(std::move(why));
+    if (!goes_on) co_return std::unexpected<core::Error>(std::move(why));
   }
 }
 
@@ -93,7 +93,7 @@ TopicClient::Answer<std::int32_t> TopicClient::partitions() {
     const auto metadata = co_await client_.topic(topic_);
     if (metadata) co_return static_cast<std::int32_t>(metadata->topics.front().partitions.size());
     if (!may_pass(metadata.error()) || !co_await patience.wait()) {
-      co_return tl::unexpected<core::Error>(metadata.error());
+      co_return std::unexpected<core::Error>(metadata.error());
     }
   }
 }

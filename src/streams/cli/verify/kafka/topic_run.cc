@@ -122,7 +122,7 @@ ports::Task<core::Result<Judgement>> verify(asio::any_io_executor executor, Topi
   for (std::int32_t partition = 0; partition < partitions; ++partition) {
     const auto read = co_await read_whole_topic(run, client, partition, stored);
     if (read) continue;
-    if (may_pass(read.error())) co_return tl::unexpected<core::Error>(read.error());
+    if (may_pass(read.error())) co_return std::unexpected<core::Error>(read.error());
     run.testimony.errors.push_back(
         fmt::format("the final read of partition {}: {}", partition, read.error().context));
   }

@@ -121,7 +121,7 @@ core::Result<std::vector<ListedGroup>> hear_groups(std::string_view body) {
   Reader in(body, true);
   (void)in.i32("throttle time");
   if (const ErrorCode error = read_error(in); error != ErrorCode::none) {
-    return tl::unexpected<core::Error>(refusal(error));
+    return std::unexpected<core::Error>(refusal(error));
   }
   std::vector<ListedGroup> groups;
   const std::size_t count = in.array("groups");

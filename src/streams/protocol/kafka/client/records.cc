@@ -131,7 +131,7 @@ core::Result<std::vector<Fetched>> hear_fetch(std::string_view body) {
   Reader in(body, true);
   (void)in.i32("throttle time");
   if (const ErrorCode error = read_error(in); error != ErrorCode::none) {
-    return tl::unexpected<core::Error>(refusal(error));
+    return std::unexpected<core::Error>(refusal(error));
   }
   (void)in.i32("session id");
   std::vector<Fetched> all;

@@ -55,7 +55,7 @@ core::Result<void> hear_greeting(std::string_view answer, bool is_bearer) {
                       "this Kafka listener does not use access tokens; run the command without "
                       "--token-file and CLOUDULER_TOKEN_FILE");
   }
-  return tl::unexpected<core::Error>(refusal(error));
+  return std::unexpected<core::Error>(refusal(error));
 }
 
 }  // namespace kafka
