@@ -90,7 +90,7 @@ TEST(ServeStatusTest, EveryAnswerCarriesTheSecurityAndCorsHeaders) {
       node.service.loss = one.loss;
       if (one.failure) node.service.failure = core::Error{*one.failure, "http://elsewhere"};
       if (one.failure == core::Errc::elsewhere)
-        node.service.failure = core::redirect("http://elsewhere").value();
+        node.service.failure = core::redirect("http://elsewhere").error();
     });
     RawClient client(node.port);
     client.say(one.request);

@@ -174,7 +174,7 @@ core::Error disk_error(std::string_view what, const std::string& path, int error
   const auto with_remedy = [&](Errc code, const char* remedy) {
     core::Error made =
         core::fail(code, fmt::format("{} {}: {}", what, path, std::strerror(error)), remedy)
-            .value();
+            .error();
     if (error == EACCES || error == EPERM) made.cause = core::Cause::access_refused;
     return made;
   };

@@ -35,7 +35,7 @@ std::vector<pid_t> abandoned_children;
 std::unexpected<core::Error> cannot_run(const std::string& program, int error) {
   auto failure = core::fail(core::Errc::unavailable,
                             fmt::format("cannot run {}: {}", program, std::strerror(error)));
-  failure.value().status = static_cast<std::int16_t>(error);
+  failure.error().status = static_cast<std::int16_t>(error);
   return failure;
 }
 

@@ -64,7 +64,7 @@ core::Error admin_error(const AdminApiName& api, unsigned status, std::string_vi
   // An older node returns 405 for a POST to a route that it does not have.
   const bool lacks_path = sent.message.starts_with("path /");
   if (status == 405 || (status == 404 && (is_foreign || lacks_path))) {
-    error = core::fail(error.code, text, wrong_server_remedy(api)).value();
+    error = core::fail(error.code, text, wrong_server_remedy(api)).error();
   }
   if (status == 401 || status == 403) error.cause = core::Cause::access_refused;
   error.status = static_cast<std::int16_t>(status);

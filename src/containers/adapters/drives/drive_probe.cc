@@ -48,7 +48,7 @@ core::Result<DriveMark> read_probed_mark(const std::string& root) {
   if (error == 0) return parse_drive_mark(root, text.substr(0, size));
   if (error == EPERM || error == EACCES || error == ESHUTDOWN) {
     auto refusal = probe_failure("cannot read", path, error);
-    refusal.value().code = core::Errc::fenced;
+    refusal.error().code = core::Errc::fenced;
     return refusal;
   }
   if (error != ENOENT) return probe_failure("cannot read", path, error);

@@ -180,7 +180,7 @@ DriveWorker::DriveWorker(const ports::asio::any_io_executor& executor, ports::Ti
 core::Error not_responding(const std::string& path) {
   return core::fail(core::Errc::unknown, path + " is not responding",
                     "check the storage and the network to it")
-      .value();
+      .error();
 }
 
 ports::Task<core::Result<std::string>> send_to_new_worker(ports::asio::any_io_executor executor,

@@ -87,7 +87,7 @@ core::Result<void> copy_owner(const std::string& source, const std::string& targ
   if (::lchown(target.c_str(), status.st_uid, status.st_gid) == 0) return {};
   const bool is_refused = errno == EPERM || errno == ENOTSUP;
   auto failure = disk_failure("cannot set the owner of", target);
-  if (is_refused) failure.value().cause = core::Cause::ownership_refused;
+  if (is_refused) failure.error().cause = core::Cause::ownership_refused;
   return failure;
 }
 
@@ -115,7 +115,7 @@ core::Result<void> run_cp(const Arguments& arguments, std::atomic<std::size_t>& 
   auto failure = core::fail(core::Errc::unavailable, line.empty() ? "cp was killed" : line);
   if (line.starts_with("cp: failed to preserve ownership") &&
       (line.ends_with("not permitted") || line.ends_with("not supported"))) {
-    failure.value().cause = core::Cause::ownership_refused;
+    failure.error().cause = core::Cause::ownership_refused;
   }
   return failure;
 }

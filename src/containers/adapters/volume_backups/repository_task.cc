@@ -52,7 +52,7 @@ core::Result<std::string> read_repository_id(const Restic& restic,
   TRY(const ResticOutput result, restic.run({"cat", "config", "--no-lock"}, timeout));
   std::string id = restic_text(core::json_or_null<ResticJson>(result.output), "id");
   if (result.status != 0 || id.empty()) {
-    return core::fail(core::Errc::conflict, restic.failure("cat config", result).value().context,
+    return core::fail(core::Errc::conflict, restic.failure("cat config", result).error().context,
                       access.id.empty()
                           ? "check the location and the password, or pass --create for a new "
                             "repository"

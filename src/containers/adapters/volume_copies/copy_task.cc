@@ -232,7 +232,7 @@ void end_copy_task(core::Error* error) {
   if (error == nullptr || error->code != core::Errc::full) return;
   *error = core::fail(core::Errc::full, error->problem(),
                       "free some disk space at the destination, and retry")
-               .value();
+               .error();
 }
 
 }  // namespace adapters

@@ -95,12 +95,12 @@ core::Result<void> WalLifeReader::find_damage() {
       damage_ = missing(directory_, numbers_[i] + 1,
                         fmt::format("although the later segment {} exists",
                                     segment_name(numbers_[readable])))
-                    .value();
+                    .error();
     } else if (segment->footer() && segment->footer()->next_number > numbers_.back()) {
       damage_ = missing(directory_, numbers_.back() + 1,
                         fmt::format("although {} records that the WAL continues in {}",
                                     segment->path(), segment_name(segment->footer()->next_number)))
-                    .value();
+                    .error();
     }
     if (damage_) numbers_.resize(readable);
   }

@@ -13,7 +13,7 @@ namespace {
 std::unexpected<core::Error> librados_missing(const std::string& why) {
   auto error = core::fail(core::Errc::invalid, "cannot load Ceph's client library: " + why,
                           "install the package librados2");
-  return std::unexpected(ports::as_access_refusal(error.value()));
+  return std::unexpected(ports::as_access_refusal(error.error()));
 }
 
 core::Result<Librados> bind_librados() {

@@ -24,7 +24,7 @@ std::string errno_text(int result) {
 
 std::unexpected<core::Error> rados_refusal(Errc code, std::string problem, std::string remedy) {
   return std::unexpected(
-      ports::as_access_refusal(core::fail(code, std::move(problem), std::move(remedy)).value()));
+      ports::as_access_refusal(core::fail(code, std::move(problem), std::move(remedy)).error()));
 }
 
 std::unexpected<core::Error> connect_failure(const RadosUrl& url, int result) {

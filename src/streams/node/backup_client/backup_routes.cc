@@ -24,7 +24,7 @@ core::Error backup_route_error(const AdminClient& client, core::Error error) {
         fmt::format("this backup has stopped because {}; the newer one reuses the copied objects",
                     stream::kBackupSuperseded)};
   }
-  if (error.status == 404) return client.unsupported(error.problem()).value();
+  if (error.status == 404) return client.unsupported(error.problem()).error();
   const bool is_refusal = error.status != 503 && error.status != 429 &&
                           error.code != Errc::fenced && error.code != Errc::corrupt;
   if (!is_refusal) return error;

@@ -39,7 +39,7 @@ std::unexpected<core::Error> unrestorable(const stream::BackupManifest& manifest
 std::unexpected<core::Error> refuse_damaged_copy(const stream::BackupManifest& manifest,
                                                  std::string_view reason) {
   auto failure = unrestorable(manifest, reason);
-  failure.value().context += ", or restore the readable records with --i-accept-loss";
+  failure.error().context += ", or restore the readable records with --i-accept-loss";
   return failure;
 }
 

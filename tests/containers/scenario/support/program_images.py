@@ -22,7 +22,9 @@ exec postgres -c 'listen_addresses=*' -c unix_socket_directories=
 
 def copy_with_libraries(source, root, target=None):
     libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", source], capture_output=True, text=True).stdout)
-    for file, path in [(source, target or source), *zip(libraries, libraries, strict=True)]:
+    # An image has no ld.so.cache, so the compiler's libraries move to a folder that the loader always searches.
+    places = [path if path.startswith(("/lib", "/usr/lib")) else f"/usr/lib/{pathlib.Path(path).name}" for path in libraries]
+    for file, path in [(source, target or source), *zip(libraries, places, strict=True)]:
         copy = root / pathlib.Path(path).relative_to("/")
         copy.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(file, copy)

@@ -46,7 +46,7 @@ TEST(AnswerTest, APreflightAllowsWhatThePageWantsToSendBesides) {
 }
 
 TEST(AnswerTest, WhatAnotherNodeServesIsAskedForThereWithItsQuery) {
-  const auto response = answer_error(core::redirect("http://10.0.0.2:4437").value(),
+  const auto response = answer_error(core::redirect("http://10.0.0.2:4437").error(),
                                      "/v1/stream/a%20b?offset=now&live=sse");
   EXPECT_EQ(response.status, 307u);
   EXPECT_EQ(response.headers.value_of("Location"),
