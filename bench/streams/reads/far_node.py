@@ -26,7 +26,7 @@ class FarNode:
         self.node = Node(folder / "node", no_kafka=None, kafka_listen=self.address, wal=f"file://{folder}/wal", upload_interval_sec=1,
                          **self.places.flags(is_near=True), **NO_MERGES)
 
-    def __enter__(self) -> "FarNode":
+    def __enter__(self) -> FarNode:
         self.node.start()
         create_topic(self.address, self.partitions)
         return self

@@ -234,7 +234,7 @@ TEST_F(ProposerTest, EntriesOfOtherNodesAreFollowed) {
   Proposer other(world_.executor(kNode), memory_, timers_);
   start(other);
   EXPECT_TRUE(other.view()->nodes.is_live(life));
-  propose(stream::CreateStream{.life = life, .name = "a"});
+  ASSERT_TRUE(propose(stream::CreateStream{.life = life, .name = "a"}));
   world_.run_for(std::chrono::milliseconds(1));
   EXPECT_NE(other.view()->find("a"), nullptr);
   EXPECT_EQ(*other.view(), *proposer_.view());
@@ -298,7 +298,7 @@ TEST_F(ProposerTest, CommandsOverManyStreamsLetOthersGoFirstBetweenThem) {
 TEST_F(ProposerTest, SnapshotsReplaceTheFrontOfTheLog) {
   start(proposer_);
   const core::Life life = register_node();
-  for (int i = 0; i < 120; ++i) propose(cluster::Heartbeat{.life = life});
+  for (int i = 0; i < 120; ++i) ASSERT_TRUE(propose(cluster::Heartbeat{.life = life}));
   world_.run_for(std::chrono::seconds(1));
   const auto entries = world_.run(kNode, memory_.read(core::Index{0}, 1));
   ASSERT_FALSE(entries);
@@ -314,7 +314,7 @@ TEST_F(ProposerTest, ANodeThatIsTooFarBehindLoadsTheSnapshot) {
   const core::Life life = register_node();
   Proposer late(world_.executor(kNode), memory_, timers_);
   ASSERT_TRUE(world_.run(kNode, late.start()));
-  for (int i = 0; i < 120; ++i) propose(cluster::Heartbeat{.life = life});
+  for (int i = 0; i < 120; ++i) ASSERT_TRUE(propose(cluster::Heartbeat{.life = life}));
   world_.run_for(std::chrono::seconds(1));
   keep_running(late, kNode);
   world_.run_for(std::chrono::seconds(1));
@@ -356,7 +356,7 @@ TEST_F(ProposerTest, ALogThatIsNotTheOneThatWasAppliedStopsTheNode) {
   adapters::MemoryLog other(world_.executor(kNode));
   ASSERT_TRUE(world_.run(kNode, other.append(std::move(changed), ports::LogSpace::ordinary)));
   swapped.read_from(other);
-  propose(beat);
+  ASSERT_TRUE(propose(beat));
   keep_running(follower, kNode);
   world_.run_for(std::chrono::seconds(1));
   ASSERT_TRUE(run_error_);
