@@ -3,7 +3,6 @@
 
 It has the images of COMMANDS, with the same digests in every process. Every other image is unknown. With a login it is shown to nobody else."""
 import base64
-import gzip
 import hashlib
 import http.server
 import io
@@ -13,6 +12,7 @@ import subprocess
 import sys
 import tarfile
 import time
+import zlib
 
 
 def layer():
@@ -32,7 +32,8 @@ def digest(data):
 
 KIND = "application/vnd.docker."
 plain = layer()
-packed = gzip.compress(plain, 1, mtime=0)
+# The golden data names these digests, and the header that the gzip module writes depends on Python's version.
+packed = zlib.compress(plain, 1, wbits=31)
 ARCHITECTURE = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
 COMMANDS = {"busybox:1": ["sh"], "web:1": ["sleep", "100001"], "web:2": ["sleep", "100002"], "web:slow": ["sleep", "100003"],
             "web:bad": ["sh", "-c", "echo cannot open the database >&2; exit 3"]}
