@@ -151,7 +151,7 @@ need_conda() {
   if [ -x "$root/bin/${3:-$1}" ] && compgen -G "$root/conda-meta/$1-$2-*.json" >/dev/null; then return; fi
   say "installing $1 $2 from conda-forge"
   need_rattler
-  build/tools/rattler/bin/python - "$1 ==$2" "$root" <<'PYTHON'
+  build/tools/rattler/bin/python - "$1 ==$2" "$PWD/$root" <<'PYTHON'
 import asyncio, os, sys, rattler
 async def install(package, root):
     records = await rattler.solve(["conda-forge"], [package], virtual_packages=rattler.VirtualPackage.detect())

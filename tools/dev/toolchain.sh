@@ -29,22 +29,29 @@ need_java() {
   has_version mvn 3.10 || die "the tests of Kafka's Java programs need Maven 3.10 or newer; install it, and put mvn on the PATH"
 }
 
-# wrap_gcc NAME PROGRAM SYSROOT: conda-forge's GCC would use its own C library instead of Debian's.
-wrap_gcc() {
-  printf '#!/bin/sh\nexec "%s" --sysroot="%s" "$@"\n' "$PWD/$2" "$3" | install -D /dev/stdin "$TOOLS_BIN/$1"
+# conda_gcc PACKAGE VERSION MACHINE SYSROOT [PREFIX]: installs the programs PREFIXgcc and PREFIXg++.
+# They use Debian's C library in SYSROOT instead of conda-forge's. The built-in specs keep the
+# compiler's folder out of each program's RPATH.
+conda_gcc() {
+  local root=$PWD/build/tools/$1 triplet=$3-conda-linux-gnu debian=$3-linux-gnu name flags
+  need_conda "$1" "$2" "$triplet-g++"
+  flags=("-specs=$root/lib/gcc/$triplet/$2/builtin.specs" "--sysroot=$4" "-idirafter$4usr/include/$debian"
+    "-B$4usr/lib/$debian" "-Wl,--sysroot=$4")
+  for name in gcc g++; do
+    printf '#!/bin/bash\nexec %s "$@"\n' "$(printf '%q ' "$root/bin/$triplet-$name" "${flags[@]}")" |
+      install -D /dev/stdin "$TOOLS_BIN/${5:-}$name"
+  done
   hash -r
 }
 
 need_gcc() {
-  local package=gxx_impl_linux-64 triplet name
+  local machine
   if has_version g++ 16; then return; fi
-  triplet=$(uname -m)-conda-linux-gnu
-  [ "$(uname -m)" = x86_64 ] || package=gxx_impl_linux-$(uname -m)
-  need_conda "$package" 16.2.0 "$triplet-g++"
-  for name in gcc g++; do wrap_gcc $name "build/tools/$package/bin/$triplet-$name" /; done
+  machine=$(uname -m)
+  conda_gcc "gxx_impl_linux-${machine/x86_/}" 16.2.0 "$machine" /
 }
 
 need_arm64_gcc() {
-  need_conda gxx_impl_linux-aarch64 15.2.0 aarch64-conda-linux-gnu-g++
-  wrap_gcc aarch64-linux-gnu-g++ build/tools/gxx_impl_linux-aarch64/bin/aarch64-conda-linux-gnu-g++ "$PWD/build/deps/sysroot-arm64"
+  if has_version aarch64-linux-gnu-g++ 15; then return; fi
+  conda_gcc gxx_impl_linux-aarch64 15.2.0 aarch64 "$PWD/build/deps/sysroot-arm64/" aarch64-linux-gnu-
 }

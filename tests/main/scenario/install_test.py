@@ -144,15 +144,18 @@ def test_dev_neither_starts_nor_enables_the_services_that_it_installs(system):
 @pytest.mark.parametrize("system", SYSTEMS[:2], indirect=True)
 def test_a_clone_builds_and_installs(system):
     """Takes the last commit. A CCACHE_DIR in the temporary directory makes a repeat fast."""
-    repository = system.host.dir / "clouduler.git"
-    subprocess.run(["git", "clone", "--quiet", "--bare", "--depth=1", f"file://{ROOT}", repository], check=True)
+    clone = system.host.dir / "clouduler"
+    subprocess.run(["git", "clone", "--quiet", "--depth=1", f"file://{ROOT}", clone], check=True)
+    # The host reaches only Debian's mirror, so conda-forge's programs are installed from here. Only Debian's are on this PATH.
+    download = "set -e; say() { :; }; source tools/dev/packages.sh; source tools/dev/toolchain.sh; need_gcc; need_cmake; need_python"
+    subprocess.run(["bash", "-c", download], cwd=clone, env=os.environ | {"PATH": "/usr/sbin:/usr/bin"}, check=True)
     system.apt_install("git curl")
     sources = system.sh("cat /etc/apt/sources.list; ls /etc/apt/sources.list.d")
     variables = {name: os.environ[name] for name in ("CCACHE_DIR", "CLOUDULER_WERROR") if name in os.environ}
-    system.sh(f"git clone --quiet file://{repository}; clouduler/dev install", timeout=2100, **variables)
-    assert system.sh("git -C clouduler rev-parse --short=12 HEAD").strip() + "," in system.sh("clouduler --version")
+    system.sh(f"{clone}/dev install", timeout=2100, **variables)
+    assert system.sh(f"git -C {clone} rev-parse --short=12 HEAD").strip() + "," in system.sh("clouduler --version")
     assert system.sh("cat /etc/apt/sources.list; ls /etc/apt/sources.list.d") == sources
-    system.sh("rm -r clouduler")
+    shutil.rmtree(clone)
     follow_both_tutorials(system)
 
 

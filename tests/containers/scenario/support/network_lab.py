@@ -16,6 +16,7 @@ import time
 from conftest import wait_for
 from container_cluster import ContainerCluster
 from docker_host import IMAGE, PRINT_ID, Network, run
+from program_images import copy_with_libraries
 
 SETTINGS = {"probe_interval": "1s", "fence_timeout": "4s", "node_timeout": "8s", "stop_grace": "1s"}
 UPSTREAM_ADDRESS = "192.0.2.77"  # What the hosts' own resolver returns for every name below .test.
@@ -51,10 +52,7 @@ def image_from_programs(hosts, name, programs, command, script=""):
         for path in ("bin", "usr/bin", "etc", "tmp", "run", "data", "var/lib/nginx", "var/log/nginx"):
             (root / path).mkdir(parents=True)
         for target, source in ({"busybox": shutil.which("busybox")} | programs).items():
-            shutil.copy(source, root / "usr/bin" / target)
-            for library in re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", source], capture_output=True, text=True).stdout):
-                (root / library[1:]).parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy(library, root / library[1:])
+            copy_with_libraries(source, root, f"/usr/bin/{target}")
         run("busybox", "--install", "-s", root / "bin")
         (root / "etc/passwd").write_text("root:x:0:0::/:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n")
         (root / "etc/group").write_text("root:x:0:\nnogroup:x:65534:\n")
