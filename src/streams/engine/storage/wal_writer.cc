@@ -19,8 +19,6 @@ namespace asio = ports::asio;
 // One flush is one record, which is read back whole after a crash.
 constexpr std::size_t kFlushBytes = 8u << 20;
 constexpr std::size_t kFlushEntries = 8192;
-// A larger flush is worth its request, and waits for no further appends.
-constexpr std::size_t kGatherBytes = 256u << 10;
 // Between two looks at who has waited too long.
 constexpr core::Time kShortestLook = std::chrono::milliseconds(10);
 // How soon a log that takes nothing at the moment, to save requests, is asked again.
@@ -92,7 +90,9 @@ void WalWriter::enqueue(Pending pending) {
       if (is_idle()) idle_.notify_all();  // The log is lost, and so was what came.
     });
   }
-  waiting_bytes_ += pending.entry ? pending.entry->batch.size() : 0;
+  const std::size_t bytes = pending.entry ? pending.entry->batch.size() : 0;
+  waiting_bytes_ += bytes;
+  pending_bytes_ += bytes;
   pending_.push_back(std::move(pending));
   watch();
 }
@@ -115,13 +115,15 @@ void WalWriter::start_flushes() {
   }
   // After a failure the port takes nothing new until all that was under way has come back.
   if (!in_flight_.empty() && in_flight_.front()->is_undone) return;
-  const bool is_held = !pending_.empty() && waiting_bytes_ < kGatherBytes &&
+  const bool is_held = !pending_.empty() &&
+                       waiting_bytes_ < stream::FlushWindow::kLargeWriteBytes &&
                        gather_.holds(timers_.now(), pending_.size());
-  const std::size_t most = is_held ? 0 : std::min(wal_->max_in_flight(), window_.size());
+  const std::size_t most = is_held ? 0 : wal_->max_in_flight();
   if (most == 0 && !pending_.empty() && !std::exchange(is_asking_, true)) {
     ports::spawn(executor_, ask_again(timers_, life_));
   }
-  while (!pending_.empty() && in_flight_.size() < most) {
+  while (!pending_.empty() &&
+         in_flight_.size() < std::min(most, window_.limit_for(pending_bytes_))) {
     std::shared_ptr<Flush> flush = next_flush();
     flush->began = timers_.now();
     in_flight_.push_back(flush);
@@ -151,9 +153,11 @@ std::shared_ptr<WalWriter::Flush> WalWriter::next_flush() {
     const bool is_alike =
         flush->entries.empty() || flush->entries.back().is_proof == pending_.front().is_proof;
     if (!is_alike) break;
+    pending_bytes_ -= entry ? entry->batch.size() : 0;
     flush->entries.push_back(std::move(pending_.front()));
     pending_.pop_front();
   }
+  CHECK(!pending_.empty() || pending_bytes_ == 0);
   return flush;
 }
 
@@ -223,6 +227,7 @@ void WalWriter::fail_everything(const core::Error& error) {
   }
   std::move(pending_.begin(), pending_.end(), std::back_inserter(fallen));
   pending_.clear();
+  pending_bytes_ = 0;
   carrying_ = carried_;
   if (options_.carrier != nullptr) options_.carrier->on_carry_failed();
   for (auto pending = fallen.rbegin(); pending != fallen.rend(); ++pending) {

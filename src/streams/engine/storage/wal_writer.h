@@ -138,8 +138,9 @@ class WalWriter {
   std::deque<Pending> pending_;
   std::deque<std::shared_ptr<Flush>> in_flight_;  // Oldest first.
   std::size_t waiting_bytes_ = 0;
-  core::Index carried_{};   // The last command log entry in a durable flush...
-  core::Index carrying_{};  // ...and in a flush that is durable or in flight.
+  std::size_t pending_bytes_ = 0;  // The part of those that is in no flush yet.
+  core::Index carried_{};          // The last command log entry in a durable flush...
+  core::Index carrying_{};         // ...and in a flush that is durable or in flight.
   std::optional<core::Error> lost_;
   bool is_watched_ = false;
   bool is_asking_ = false;  // ask_again() is waiting.

@@ -17,7 +17,15 @@ class FlushWindow {
  public:
   static constexpr std::size_t kMaxSize = 8;
 
+  /// A write of this size is worth its request, so it gains nothing from a wait for more appends.
+  static constexpr std::size_t kLargeWriteBytes = 256u << 10;
+
   std::size_t size() const { return size_; }
+
+  /// The limit for starting a write of `bytes`.
+  std::size_t limit_for(std::size_t bytes) const {
+    return bytes >= kLargeWriteBytes ? kMaxSize : size_;
+  }
 
   /// Takes in a successful write. `peak` is the most writes that were in flight during it, with
   /// itself.

@@ -27,6 +27,14 @@ TEST(FlushWindowTest, AStoreThatQueuesWritesGetsOneAtATimeUntilItRecovers) {
   EXPECT_GT(mean_window(window, [](int, int) { return 20ms; }), 7);
 }
 
+TEST(FlushWindowTest, ASmallWindowHoldsBackOnlySmallWrites) {
+  FlushWindow window;
+  window.note(20ms, 1);
+  mean_window(window, [](int, int depth) { return depth * 20ms; });
+  EXPECT_LE(window.limit_for(FlushWindow::kLargeWriteBytes - 1), 2u);
+  EXPECT_EQ(window.limit_for(FlushWindow::kLargeWriteBytes), FlushWindow::kMaxSize);
+}
+
 TEST(FlushWindowTest, OccasionalSlowResponsesDoNotShrinkIt) {
   FlushWindow window;
   window.note(30ms, 1);
