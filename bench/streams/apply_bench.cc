@@ -228,6 +228,9 @@ void BM_Memory(benchmark::State& state) {
                                .config = {.content_type = "application/json"}});
     }
     const std::size_t idle = heap_bytes();
+    for (std::uint64_t id = 1; id <= streams; ++id) {
+      run(stream::OpenStream{.life = kLife, .stream = StreamId{id}});
+    }
     for (const core::Offset base : {0u, 100u}) {
       for (std::uint64_t first = 1; first <= streams; first += 100) {
         const ObjectId object = view.next_object;
@@ -236,7 +239,7 @@ void BM_Memory(benchmark::State& state) {
             .life = kLife, .object = object, .bytes = 8 << 20, .streams = {}};
         for (std::uint64_t id = first; id < first + 100; ++id) {
           command.streams.push_back({.stream = StreamId{id},
-                                     .epoch = Epoch{0},
+                                     .epoch = Epoch{1},
                                      .extent = stream::Extent{.object = object,
                                                               .base = base,
                                                               .end = base + 100,

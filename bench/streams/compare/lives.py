@@ -1,4 +1,5 @@
 """The rows about starting: 100,000 idle streams, and recovery after kill -9."""
+import os
 import shutil
 import subprocess
 import time
@@ -100,6 +101,7 @@ def recovery_of(options, mib):
         (server.dir / "data").rename(kept)
         for n in range(options.rounds + 1):
             shutil.copytree(kept, server.dir / "data")
+            os.sync()  # Like the original. Otherwise the start would have to write the copy to the disk.
             cat(server)  # Warm for both: the page cache holds the files when either reads them.
             cat_sec = cat(server)
             ready = server.start()
