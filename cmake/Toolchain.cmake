@@ -84,9 +84,13 @@ target_compile_options(warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wco
 if(CLOUDULER_WERROR)
   target_compile_options(warnings INTERFACE -Werror)
   if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
-    # clang reports libstdc++ 12's own std::stable_sort, and `[name = name]` for a structured binding.
+    # clang reports deprecated declarations that libraries use themselves, and `[name = name]` for a
+    # structured binding.
     target_compile_options(warnings INTERFACE -Wno-error=deprecated-declarations -Wno-error=shadow)
   endif()
+endif()
+if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
+  target_compile_options(warnings INTERFACE -Wno-c2y-extensions)  # TRY needs __COUNTER__.
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ reports these inside inlined library code (coroutine frames, std::string, std::expected)
