@@ -87,6 +87,8 @@ if(CLOUDULER_WERROR)
     # clang reports deprecated declarations that libraries use themselves, and `[name = name]` for a
     # structured binding.
     target_compile_options(warnings INTERFACE -Wno-error=deprecated-declarations -Wno-error=shadow)
+    # Only clang reports the discarded Result of a co_await.
+    target_compile_options(warnings INTERFACE -Wno-error=unused-value)
   endif()
 endif()
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
