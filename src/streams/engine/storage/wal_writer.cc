@@ -24,6 +24,10 @@ constexpr core::Time kShortestLook = std::chrono::milliseconds(10);
 // How soon a log that takes nothing at the moment, to save requests, is asked again.
 constexpr core::Time kAskAgain = std::chrono::milliseconds(1);
 
+std::size_t batch_bytes_of(const std::optional<stream::WalEntry>& entry) {
+  return entry ? entry->batch.size() : 0;
+}
+
 }  // namespace
 
 WalWriter::WalWriter(asio::any_io_executor executor, ports::Timers& timers,
@@ -90,7 +94,7 @@ void WalWriter::enqueue(Pending pending) {
       if (is_idle()) idle_.notify_all();  // The log is lost, and so was what came.
     });
   }
-  const std::size_t bytes = pending.entry ? pending.entry->batch.size() : 0;
+  const std::size_t bytes = batch_bytes_of(pending.entry);
   waiting_bytes_ += bytes;
   pending_bytes_ += bytes;
   pending_.push_back(std::move(pending));
@@ -146,14 +150,14 @@ std::shared_ptr<WalWriter::Flush> WalWriter::next_flush() {
   flush->entries.reserve(std::min(pending_.size(), kFlushEntries));
   std::size_t bytes = 0;
   while (!pending_.empty() && flush->entries.size() < kFlushEntries) {
-    const auto& entry = pending_.front().entry;
-    bytes += entry ? entry->batch.size() : 0;
+    const std::size_t entry_bytes = batch_bytes_of(pending_.front().entry);
+    bytes += entry_bytes;
     if (bytes > kFlushBytes && !flush->entries.empty()) break;
     // A proof is a record without entries, also to who reads it back.
     const bool is_alike =
         flush->entries.empty() || flush->entries.back().is_proof == pending_.front().is_proof;
     if (!is_alike) break;
-    pending_bytes_ -= entry ? entry->batch.size() : 0;
+    pending_bytes_ -= entry_bytes;
     flush->entries.push_back(std::move(pending_.front()));
     pending_.pop_front();
   }
@@ -279,7 +283,7 @@ void WalWriter::lose_patience(Pending& pending, core::Time since) {
 /// One handler resumes all callers, after the next flush has started.
 void WalWriter::answer(std::vector<Pending> entries, const core::Result<void>& result) {
   for (const Pending& pending : entries) {
-    waiting_bytes_ -= pending.entry ? pending.entry->batch.size() : 0;
+    waiting_bytes_ -= batch_bytes_of(pending.entry);
   }
   asio::post(executor_, [entries = std::move(entries), result]() mutable {
     for (Pending& pending : entries) {
