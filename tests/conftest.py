@@ -1,5 +1,6 @@
 """Whole processes: the built binary, real ports, real files. See Node below."""
 import ctypes
+import json
 import os
 import pathlib
 import random
@@ -238,6 +239,10 @@ class Node:
 def pytest_configure(config):
     if not BINARY.exists():
         raise pytest.UsageError(f"{BINARY} is not built: run ./dev build, or ./dev test scenario")
+    contexts = pathlib.Path(os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config"), "clouduler/contexts.json")
+    if os.environ.get("CLOUDULER_CONTEXT", "none") != "none" or (contexts.exists() and json.loads(contexts.read_text())["current"]):
+        raise pytest.UsageError("the tests could change the selected context's cluster: run `clouduler context use none`, "
+                                "and unset CLOUDULER_CONTEXT")
 
 
 @pytest.hookimpl(hookwrapper=True)

@@ -1,15 +1,19 @@
 #include "main/command_line.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <map>
 #include <memory>
 #include <optional>
 
 #include "base/cli/client/client_flags.h"
+#include "base/cli/client/contexts.h"
+#include "base/cli/tell.h"
 #include "base/cli/version.h"
 #include "base/cluster/command.h"
 #include "containers/model/state/format.h"
@@ -224,6 +228,34 @@ std::string value_of(const Leaf& leaf, const std::string& name) {
   return fmt::to_string(fmt::join(leaf.app->get_option("--" + name)->results(), between));
 }
 
+/// Whether the command works on this machine's files or on a store that its flags name, although a
+/// user with a selected context could expect it to reach that cluster.
+bool ignores_context(const Invocation& invocation) {
+  constexpr auto kLocalCommands = std::to_array<std::string_view>(
+      {"init", "join", "mark-drive", "emergency", "doctor", "network clean", "admin abandon-wal",
+       "admin recover", "admin restore", "admin prune-backups"});
+  if (invocation.command == "fsck") return !invocation.flags.on("online").value_or(false);
+  return std::ranges::contains(kLocalCommands, invocation.command);
+}
+
+/// Names the context before a command can change or delete anything.
+void announce_context(const CommandSpec& command, const Invocation& invocation) {
+  if (ignores_context(invocation)) {
+    const SavedContexts saved = load_contexts(process_variable).value_or(SavedContexts{});
+    const std::string name = selected_context(saved, process_variable);
+    if (name.empty()) return;
+    return tell("note: `{}` runs on this machine, and does not use context {}\n", command.path,
+                name);
+  }
+  const std::string& name = invocation.flags.context.name;
+  // For a script, the stderr of these two is that of the command in the container.
+  const bool relays_stderr = command.path == "instance exec" || command.path == "service run";
+  if (relays_stderr && ::isatty(STDERR_FILENO) == 0) return;
+  if (!name.empty() && !is_exempt_from_dry_run(command, invocation.flags)) {
+    tell("using context {}\n", name);
+  }
+}
+
 }  // namespace
 
 Parsed parse_command_line(const std::vector<CommandSpec>& commands,
@@ -294,11 +326,13 @@ int run_command_line(const std::vector<std::string>& words) {
     std::fputs(parsed.output.c_str(), stderr);
     return parsed.status;
   }
-  const Invocation invocation{parsed.arguments,
-                              Flags(parsed.command->flags, parsed.given, process_variable),
-                              parsed.command->path};
+  auto flags = flags_with_context(*parsed.command, parsed.given, process_variable,
+                                  [] { return load_contexts(process_variable); });
+  if (!flags) return complain(parsed.command->path, flags.error());
+  const Invocation invocation{parsed.arguments, std::move(*flags), parsed.command->path};
   const auto checked = check_dry_run_variable(*parsed.command, invocation.flags, process_variable);
   if (!checked) return complain(invocation.command, checked.error());
+  announce_context(*parsed.command, invocation);
   return parsed.command->run(invocation);
 }
 

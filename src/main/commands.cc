@@ -2,8 +2,10 @@
 
 #include <map>
 
+#include "base/cli/client/contexts.h"
 #include "base/cli/client/token_commands.h"
 #include "base/cli/command.h"
+#include "containers/cli/remote/remote_commands.h"
 #include "containers/cli/volumes/backup_commands.h"
 #include "containers/cli/volumes/move_commands.h"
 #include "main/command_line.h"
@@ -46,6 +48,10 @@ const std::vector<GroupSpec>& groups() {
       {"token", "Manage the access tokens of either service (alias: admin user)",
        "  # List the access tokens of a stream cluster\n"
        "  clouduler token ls\n"},
+      {"context", "Save and select the addresses and credentials of clusters",
+       "  # Save a context for two nodes, and send later commands to them\n"
+       "  clouduler context create prod --api ssh://root@a,ssh://root@b\n"
+       "  clouduler context use prod\n"},
       {"admin", "Inspect, operate and repair a stream cluster",
        "  # List the nodes of the stream cluster\n"
        "  clouduler admin nodes\n"},
@@ -82,7 +88,7 @@ const std::vector<GroupSpec>& groups() {
       {"notify", "Send the problems of a container cluster to webhooks",
        "  # List the webhooks\n"
        "  clouduler notify ls\n"},
-      {"cluster", "Show the status of a container cluster, and rebalance its instances",
+      {"cluster", "Create a container cluster, show its status, and rebalance its instances",
        "  # Show which instances would move, then ask for confirmation\n"
        "  clouduler cluster rebalance\n"},
       {"config", "Manage configuration files for stacks",
@@ -120,6 +126,7 @@ std::vector<CommandSpec> all_commands() {
        join_command(), mark_drive_command(), emergency_command(), restore_command(),
        guard_command(), network_agent_command(), git_worker_command(), drive_worker_command(),
        stop_node_command(), stack_check_command()});
+  for (const auto list : {context_commands, ssh_helper_commands}) add(list());
   for (const auto list : {node_commands, stack_commands, service_commands, status_commands,
                           instance_commands, stack_config_commands, stop_commands})
     add(list());

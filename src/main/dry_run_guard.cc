@@ -21,8 +21,10 @@ constexpr auto kExemptFromDryRun = std::to_array<std::string_view>({
     "volume backup-status", "drive ls", "storage status", "registry ls", "config ls",
     "config inspect", "secret ls", "secret inspect", "settings get", "backup status", "token ls",
     "consume", "status", "doctor", "fsck", "openapi", "completion", "notify ls",
+    "context ls", "context inspect",
     // A server and its helper processes must start in any environment.
     "serve", "daemon", "network-agent", "drive-worker", "git-worker", "guard", "stop-node",
+    "dial-stdio", "setup-node",
 });
 // clang-format on
 
@@ -39,11 +41,14 @@ std::span<const std::string_view> commands_exempt_from_dry_run() {
   return kExemptFromDryRun;
 }
 
+bool is_exempt_from_dry_run(const CommandSpec& command, const Flags& given) {
+  return std::ranges::contains(kExemptFromDryRun, command.path) || only_reports(command, given);
+}
+
 core::Result<void> check_dry_run_variable(const CommandSpec& command, const Flags& given,
                                           const Environment& environment) {
   if (std::ranges::count(command.flags, "dry-run", &FlagSpec::name) > 0) return {};
-  if (std::ranges::count(kExemptFromDryRun, command.path) > 0) return {};
-  if (only_reports(command, given)) return {};
+  if (is_exempt_from_dry_run(command, given)) return {};
   const Flags flags({dry_run_flag("")}, {}, environment);
   TRY(const bool is_dry_run, flags.on("dry-run"));
   if (!is_dry_run) return {};

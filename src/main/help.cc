@@ -33,7 +33,7 @@ constexpr const char* kProgramExamples =
 /// The commands and groups of the program's help, by heading.
 const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level() {
   static const std::vector<std::pair<std::string, std::vector<std::string>>> kHeadings{
-      {"Both services (everyday tasks)", {"status", "doctor", "token"}},
+      {"Both services (everyday tasks)", {"status", "doctor", "token", "context"}},
       {"Streams (setup)", {"serve"}},
       {"Streams and Kafka (everyday tasks)", {"stream", "topic", "group", "produce", "consume"}},
       {"Streams (operation, backup and recovery)", {"admin", "fsck"}},
@@ -149,7 +149,8 @@ std::string program_help(const std::vector<CommandSpec>& commands) {
 bool is_internal(const CommandSpec& command) {
   return command.path == "guard" || command.path == "network-agent" ||
          command.path == "git-worker" || command.path == "drive-worker" ||
-         command.path == "stop-node";
+         command.path == "stop-node" || command.path == "dial-stdio" ||
+         command.path == "setup-node";
 }
 
 std::string help_text(const std::vector<CommandSpec>& commands, const std::string& path) {

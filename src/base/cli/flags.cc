@@ -113,6 +113,10 @@ const Flags::Value& Flags::value(const std::string& name) const {
   return it->second;
 }
 
+void Flags::take_from_context(const std::string& name, const std::string& text) {
+  values_.at(name) = {text, "--" + name + " " + text + " of context " + context.name, true};
+}
+
 bool Flags::is_set(const std::string& name) const {
   return value(name).set;
 }

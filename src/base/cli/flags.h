@@ -64,6 +64,13 @@ using Environment = std::function<std::optional<std::string>(const std::string& 
 /// The Environment of this process. An empty variable counts as not set.
 std::optional<std::string> process_variable(const std::string& name);
 
+/// The saved context that applies to a command.
+struct AppliedContext {
+  std::string name{};  // Empty: none applies.
+  /// Set if the token or the CA is the context's: the command connects only to these addresses.
+  std::optional<std::vector<std::string>> only_addresses{};
+};
+
 /// What a command was given: flags first, then the environment, then the defaults. Readers return
 /// `invalid` with one line that names the flag (or variable), its value and the rule.
 class Flags {
@@ -95,6 +102,11 @@ class Flags {
 
   /// The error that says why `name` cannot have the value it has.
   std::unexpected<core::Error> refuse(const std::string& name, const std::string& rule) const;
+
+  /// Sets a flag to a value of `context`. The flag then counts as set, but not as typed.
+  void take_from_context(const std::string& name, const std::string& text);
+
+  AppliedContext context;
 
  private:
   struct Value {

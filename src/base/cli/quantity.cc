@@ -87,6 +87,7 @@ std::string HttpUrl::authority() const {
   return join_port(host, port);
 }
 std::string HttpUrl::text() const {
+  if (!ssh.empty()) return ssh;
   return (is_secure ? "https://" : "http://") + authority() + path;
 }
 

@@ -41,6 +41,7 @@ struct HttpUrl {
   std::uint16_t port = 80;
   std::string path;  // Without a trailing slash; usually empty.
   bool is_secure = false;
+  std::string ssh{};  // If set, the ssh:// URL of the machine on which `host` is the server.
   bool operator==(const HttpUrl&) const = default;
 
   std::string authority() const;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <array>
 #include <boost/asio/generic/stream_protocol.hpp>
@@ -94,7 +95,9 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
       if (answer) co_return answer;
       close();
       const bool stale = reused && !answered_ && !expired_ && !closed_by_us_;
-      const bool repeats = options_.repeats && is_repeatable(call.method);
+      // A dialed connection can break between the two ends, after the server has made the change.
+      const bool is_safe = options_.dial ? is_read(call.method) : is_repeatable(call.method);
+      const bool repeats = options_.repeats && is_safe;
       if (!stale || !repeats) co_return answer;
     }
   }
@@ -222,9 +225,20 @@ class HttpClient::Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
+  core::Result<void> dial() {
+    TRY(const int descriptor, options_.dial());
+    boost::system::error_code error;
+    socket_.assign(Socket::protocol_type(AF_UNIX, 0), descriptor, error);
+    if (!error) return {};
+    ::close(descriptor);
+    return core::fail(core::Errc::unavailable,
+                      fmt::format("cannot connect to {}: {}", name_, error.message()));
+  }
+
   ports::Task<core::Result<void>> connect() {
     close();
     closed_by_us_ = false;
+    if (options_.dial) co_return dial();
     const auto fail = [this](const boost::system::error_code& error) {
       return core::fail(
           core::Errc::unavailable,

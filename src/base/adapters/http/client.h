@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -36,6 +37,9 @@ struct HttpClientOptions {
   /// If not empty, the client connects to this Unix socket; the host is only the Host header.
   std::string socket_path{};
   std::string server_name{};  // Names the server in errors. Empty: HOST:PORT.
+  /// If set, the client calls this instead of connecting, and owns the stream socket that it
+  /// returns. The host is only the Host header.
+  std::function<core::Result<int>()> dial{};
 };
 
 struct HttpCall {

@@ -71,7 +71,8 @@ std::vector<FlagSpec> admin_flags(std::vector<FlagSpec> own) {
 std::vector<FlagSpec> api_flags(std::vector<FlagSpec> own) {
   return with_url_flag(
       {"api", "URL", "http://127.0.0.1:8420",
-       "URL of a node's API; separate several URLs with commas to try each in turn"},
+       "URL of a node's API, or ssh://[USER@]HOST[:PORT]; separate several URLs with commas to try "
+       "each in turn"},
       std::move(own));
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/core/encoding/number.h"
 #include "base/core/encoding/percent.h"
 
 namespace app {
@@ -56,22 +57,25 @@ StreamClient::StreamClient(ports::asio::any_io_executor executor, Endpoints endp
     : executor_(std::move(executor)),
       endpoints_(std::move(endpoints)),
       entry_(first % endpoints_.urls.size()),
-      options_(std::move(options)) {}
+      options_(std::move(options)) {
+  try_failed_urls_last(endpoints_.urls);
+}
 
-core::Result<adapters::HttpClient*> StreamClient::connection(const std::string& host,
-                                                             const std::string& port,
-                                                             bool is_secure) {
-  if (!endpoints_.token.empty() && !is_secure && !HostPort{host}.is_loopback()) {
+core::Result<adapters::HttpClient*> StreamClient::connection(const HttpUrl& url) {
+  const std::string& host = url.host;
+  const std::string port = std::to_string(url.port);
+  if (!endpoints_.token.empty() && !url.is_secure && !HostPort{host}.is_loopback()) {
     return core::fail(
         core::Errc::invalid,
         fmt::format(
             "refusing to send the access token unencrypted to http://{}:{}; use an https:// URL",
             host, port));
   }
-  auto& slot = connections_[host + (is_secure ? " tls " : " ") + port];
+  auto& slot = connections_[url.ssh + " " + host + (url.is_secure ? " tls " : " ") + port];
   if (slot) return slot.get();
   adapters::HttpClientOptions options = options_;
-  if (is_secure) options.tls = endpoints_.trust;
+  if (url.is_secure) options.tls = endpoints_.trust;
+  route_through_ssh(url, options);
   slot = std::make_unique<adapters::HttpClient>(executor_, host, port, std::move(options));
   return slot.get();
 }
@@ -104,18 +108,19 @@ ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::enter(Part part,
     adapters::HttpCall copy = call;
     auto answer = co_await follow(part, std::move(copy));
     if (answer && answer->status != 503) co_return answer;
+    const HttpUrl& tried = endpoints_.urls[entry_];
     entry_ = (entry_ + 1) % endpoints_.urls.size();
     const bool is_down = !answer && answer.error().code == core::Errc::unavailable;
     const bool may_go_on = is_down || (answer && endpoints_.passes_over_503 && is_undone(*answer));
     if (!may_go_on || left == 1) co_return answer;
+    if (is_down) warn_of_skipped(tried, answer.error());
   }
 }
 
 ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::follow(Part part,
                                                                      adapters::HttpCall call) {
   const HttpUrl& entry = endpoints_.urls[entry_];
-  CO_TRY(adapters::HttpClient * at,
-         connection(entry.host, std::to_string(entry.port), entry.is_secure));
+  CO_TRY(adapters::HttpClient * at, connection(entry));
   call.target = entry.path + call.target;
   if (!endpoints_.token.empty()) {
     call.headers.add("Authorization", "Bearer " + endpoints_.token);
@@ -132,7 +137,8 @@ ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::follow(Part part,
       tried = co_await at->begin(std::move(copy));
     }
     CO_TRY(auto answer, std::move(tried));
-    if (answer.status != 307 && answer.status != 308) co_return answer;
+    // Behind SSH, an address in a redirect would mean another machine than it does here.
+    if ((answer.status != 307 && answer.status != 308) || !entry.ssh.empty()) co_return answer;
     const std::string location = field_of(answer, "Location");
     if (hop == kMostHops) {
       co_return core::fail(
@@ -142,7 +148,10 @@ ports::Task<core::Result<adapters::HttpAnswer>> StreamClient::follow(Part part,
     CO_TRY(const auto url, adapters::parse_http_url(location));
     call.target = url.target;
     at->close();
-    CO_TRY(at, connection(url.host, url.port, url.is_secure));
+    const HttpUrl next{url.host, core::parse_number<std::uint16_t>(url.port).value(), "",
+                       url.is_secure};
+    CO_TRY_VOID(check_context_has(endpoints_.context, next.text() + url.target));
+    CO_TRY(at, connection(next));
   }
 }
 

@@ -66,8 +66,7 @@ class StreamClient {
   enum class Part : std::uint8_t { whole, head };
   ports::Task<core::Result<adapters::HttpAnswer>> enter(Part part, adapters::HttpCall call);
   ports::Task<core::Result<adapters::HttpAnswer>> follow(Part part, adapters::HttpCall call);
-  core::Result<adapters::HttpClient*> connection(const std::string& host, const std::string& port,
-                                                 bool is_secure);
+  core::Result<adapters::HttpClient*> connection(const HttpUrl& url);
 
   ports::asio::any_io_executor executor_;
   Endpoints endpoints_;

@@ -41,6 +41,7 @@ adapters::HttpCall exec_call(std::string target, const std::string& token, std::
 ports::Task<core::Result<void>> ExecConnection::open(Endpoints nodes, std::string target,
                                                      std::string body) {
   core::Result<void> result = core::fail(core::Errc::invalid, "--api names no node");
+  try_failed_urls_last(nodes.urls);
   for (const HttpUrl& url : nodes.urls) {
     if (!nodes.token.empty() && !url.is_secure && !HostPort{url.host}.is_loopback()) {
       co_return core::fail(
@@ -50,11 +51,13 @@ ports::Task<core::Result<void>> ExecConnection::open(Endpoints nodes, std::strin
     }
     adapters::HttpClientOptions options;
     if (url.is_secure) options.tls = nodes.trust;
+    route_through_ssh(url, options);
     client_ = std::make_unique<adapters::HttpClient>(executor_, url.host, std::to_string(url.port),
                                                      options);
     adapters::HttpCall call = exec_call(url.path + target, nodes.token, body);
     result = co_await upgrade(std::move(call));
     if (result || result.error().code != core::Errc::unavailable) break;
+    if (&url != &nodes.urls.back()) warn_of_skipped(url, result.error());
   }
   co_return result;
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/cli/client/client_loop.h"
+#include "base/cli/client/endpoints.h"
 #include "base/core/url.h"
 #include "base/permit/jwt.h"
 #include "base/permit/token.h"
@@ -66,6 +67,7 @@ KafkaClient::KafkaClient(ports::asio::any_io_executor executor, KafkaServers ser
 core::Result<adapters::FrameClient*> KafkaClient::connection(const HostPort& to) {
   auto& slot = connections_[to.text()];
   if (slot) return slot.get();
+  TRY_VOID(check_context_has(servers_.context, to.text()));
   adapters::FrameClientOptions options;
   options.tls = servers_.tls;
   if (!servers_.token.empty()) {

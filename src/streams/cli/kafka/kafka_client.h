@@ -8,6 +8,7 @@
 
 #include "base/cli/client/client_loop.h"
 #include "base/cli/command.h"
+#include "base/cli/flags.h"
 #include "base/cli/quantity.h"
 #include "streams/adapters/frames/frame_client.h"
 #include "streams/protocol/kafka/client/groups.h"
@@ -22,6 +23,7 @@ struct KafkaServers {
   std::shared_ptr<adapters::TlsTrust> tls{};            // Null: in the clear.
   std::string token{};                                  // Empty: it says nothing of itself.
   core::Time answer_within = std::chrono::seconds(60);  // Longer than any server waits.
+  AppliedContext context{};
 };
 
 /// `HOST:PORT`, or several with commas in between.

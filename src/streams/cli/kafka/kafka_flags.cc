@@ -80,6 +80,7 @@ FlagSpec json_flag() {
 }
 
 core::Result<KafkaServers> kafka_servers(const Flags& flags) {
+  TRY_VOID(require_address(flags, "kafka-endpoint"));
   auto places = parse_kafka_servers(flags.text("kafka-endpoint"));
   if (!places) return flags.refuse("kafka-endpoint", places.error().context);
   KafkaServers servers{std::move(*places)};
@@ -87,6 +88,7 @@ core::Result<KafkaServers> kafka_servers(const Flags& flags) {
   TRY(const bool is_secure, flags.on("kafka-tls"));
   if (is_secure) servers.tls = std::move(connection.trust);
   servers.token = std::move(connection.token);
+  servers.context = flags.context;
   return servers;
 }
 
