@@ -126,7 +126,7 @@ std::vector<CommandSpec> all_commands() {
        join_command(), mark_drive_command(), emergency_command(), restore_command(),
        guard_command(), network_agent_command(), git_worker_command(), drive_worker_command(),
        stop_node_command(), stack_check_command()});
-  for (const auto list : {context_commands, ssh_helper_commands}) add(list());
+  for (const auto list : {context_commands, machine_commands, ssh_helper_commands}) add(list());
   for (const auto list : {node_commands, stack_commands, service_commands, status_commands,
                           instance_commands, stack_config_commands, stop_commands})
     add(list());

@@ -26,7 +26,8 @@ constexpr auto kForeignCommands = std::to_array<Translation>({
     {"stack down", "stack stop"}, {"stack down", "stack rm"}, {"stack services", "service ls"},
     {"compose", "stack"}, {"container", "instance"}, {"top", "stack stats"},
     {"stack top", "stack stats"}, {"info", "status"}, {"swarm", "init"}, {"swarm", "join"},
-    {"swarm", "node"}, {"node ps", "node inspect"}, {"node add", "node token"},
+    {"swarm", "node"}, {"node ps", "node inspect"},
+    {"node join", "node add"}, {"cluster init", "cluster create"},
     {"nodes", "node ls"}, {"nodes", "admin nodes"}, {"cluster nodes", "node ls"},
     // Kafka
     {"consumer-groups", "group"}, {"console-producer", "produce"}, {"console-consumer", "consume"},
