@@ -92,7 +92,7 @@ core::Result<std::string> use_context(const Invocation& invocation) {
     saved.current = name == kNoContext ? "" : name;
     return name == kNoContext ? core::Result<void>() : require_context(saved, name);
   }));
-  const std::string done =
+  std::string done =
       name == kNoContext ? "no context is selected\n" : fmt::format("selected context {}\n", name);
   const std::string variable = process_variable(env_name("context")).value_or(name);
   if (variable == name) return done;

@@ -293,8 +293,7 @@ bool has_only_machines(const SavedContexts& saved, const std::string& name,
 Result<std::string> prepare_cluster(const Flags& flags, std::span<NewMachine> machines) {
   for (NewMachine& machine : machines) TRY_VOID(check_machine(machine, machines.size() > 1));
   const NewMachine& first = machines[0];
-  const std::string name =
-      flags.is_set("context-name") ? flags.text("context-name") : first.report.name;
+  std::string name = flags.is_set("context-name") ? flags.text("context-name") : first.report.name;
   TRY_VOID(check_context_name(name));
   TRY_VOID(change_contexts([&](SavedContexts& saved) -> Result<void> {
     const bool is_repeated = std::ranges::contains(api_addresses_of(saved, name), first.ssh.url());
