@@ -19,6 +19,7 @@
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/health/health_module.h"
+#include "containers/service/modules/https/https_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/network/network_module.h"
@@ -99,6 +100,10 @@ void run_script(std::string_view script, sim::SimWorld& world, sim::ContainerHos
   drivers::NotificationsModule notifications(context, receivers, health.problems());
   options.modules.health = &health;
   options.modules.notifications = &notifications;
+  sim::SimInternet internet(world);
+  drivers::HttpsModule https(context, context.logic, node.network(),
+                             {internet, internet, host.proxy});
+  options.modules.https = &https;
   for (drivers::Module* module : options.modules.all()) world.spawn(kNode, module->run());
   options.modules.volume_jobs = host.volume_jobs();  // The host runs it.
 

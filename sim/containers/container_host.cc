@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "containers/service/modules/health/health_module.h"
+#include "containers/service/modules/https/https_module.h"
 #include "containers/service/modules/notifications/notifications_module.h"
 #include "containers/service/modules/volume_jobs/volume_jobs_module.h"
 #include "sim/containers/modules/status_reader.h"
@@ -106,6 +107,11 @@ void ContainerHost::start_daemon() {
     notifications_ = std::make_unique<drivers::NotificationsModule>(daemon_->module_context(),
                                                                     *webhooks, health_->problems());
   }
+  if (internet != nullptr) {
+    https_ = std::make_unique<drivers::HttpsModule>(
+        daemon_->module_context(), executor, daemon_->network(),
+        drivers::HttpsPorts{*internet, *internet, proxy, internet});
+  }
   if (shared_.marks != nullptr) shared_.world.spawn(id(), files_.run());
   shared_.world.spawn(id(), run_start());
   if (reads_status) shared_.world.spawn(id(), read_status_of_each_view(*daemon_, timers_));
@@ -117,6 +123,7 @@ ports::Task<void> ContainerHost::run_start() {
   daemon_->spawn(volume_jobs_->run());
   if (health_) daemon_->spawn(health_->run());
   if (notifications_) daemon_->spawn(notifications_->run());
+  if (https_) daemon_->spawn(https_->run());
 }
 
 void ContainerHost::fail(const core::Error& why) {
@@ -136,6 +143,7 @@ void ContainerHost::restart_soon(const std::string& why) {
 void ContainerHost::kill_daemon() {
   if (!daemon_) return;
   shared_.world.kill(id());
+  https_.reset();
   notifications_.reset();
   health_.reset();
   volume_jobs_.reset();
@@ -202,6 +210,7 @@ void ContainerHost::cut_power() {
   machine_.power_off();
   network_.power_off();
   memory_.files.clear();
+  proxy.document.clear();
   guard_.kill();
   guard_.power_off();
 }

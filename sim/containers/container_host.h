@@ -21,6 +21,7 @@
 #include "sim/containers/host_network.h"
 #include "sim/containers/machine.h"
 #include "sim/containers/memory_files.h"
+#include "sim/containers/modules/https.h"
 #include "sim/containers/modules/upload_store.h"
 #include "sim/containers/peers.h"
 #include "sim/containers/raft.h"
@@ -30,6 +31,7 @@
 
 namespace drivers {
 class HealthModule;
+class HttpsModule;
 class NotificationsModule;
 class VolumeJobsModule;
 }  // namespace drivers
@@ -104,6 +106,8 @@ class ContainerHost {
   drivers::VolumeJobsModule* volume_jobs() { return volume_jobs_.get(); }
   /// Null without a daemon or without `watches_health`.
   drivers::HealthModule* health() { return health_.get(); }
+  /// Null without a daemon or without `internet`.
+  drivers::HttpsModule* https() { return https_.get(); }
   SimMemoryFiles& memory() { return memory_; }
   SimUploadStore& uploads() { return uploads_; }
   SimTimers& timers() { return timers_; }
@@ -124,6 +128,8 @@ class ContainerHost {
   bool watches_health = false;  // Each daemon has a HealthModule.
   /// If set, each daemon has a HealthModule and sends notifications.
   ports::WebhookClient* webhooks = nullptr;
+  SimInternet* internet = nullptr;  // If set, each daemon has an HttpsModule.
+  SimProxyHost proxy;
   std::function<void(const std::string&)> log_line = [](const std::string&) {};
   /// The node cannot go on, or its log: the daemon ends, and is started again as its unit would.
   std::function<void(const core::Error&)> on_fatal = [](const core::Error&) {};
@@ -166,6 +172,7 @@ class ContainerHost {
   std::unique_ptr<drivers::VolumeJobsModule> volume_jobs_;
   std::unique_ptr<drivers::HealthModule> health_;
   std::unique_ptr<drivers::NotificationsModule> notifications_;
+  std::unique_ptr<drivers::HttpsModule> https_;
 };
 
 }  // namespace sim

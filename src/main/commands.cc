@@ -5,6 +5,7 @@
 #include "base/cli/client/contexts.h"
 #include "base/cli/client/token_commands.h"
 #include "base/cli/command.h"
+#include "containers/cli/https/https_commands.h"
 #include "containers/cli/remote/remote_commands.h"
 #include "containers/cli/volumes/backup_commands.h"
 #include "containers/cli/volumes/move_commands.h"
@@ -26,7 +27,8 @@ const std::map<std::string, std::string>& standard_aliases() {
       {"stream delete", "rm"}, {"topic delete", "rm"}, {"group delete", "rm"},
       {"admin remove", "rm"}, {"storage remove", "rm"},
       {"stream head", "inspect"}, {"topic describe", "inspect"}, {"group describe", "inspect"},
-      {"cluster status", "inspect"}, {"storage status", "inspect"}, {"backup status", "inspect"}};
+      {"cluster status", "inspect"}, {"storage status", "inspect"}, {"backup status", "inspect"},
+      {"https status", "inspect"}};
   // clang-format on
   return kAliases;
 }
@@ -85,6 +87,10 @@ const std::vector<GroupSpec>& groups() {
       {"registry", "Manage the registry logins of a container cluster",
        "  # List the logins\n"
        "  clouduler registry ls\n"},
+      {"https", "Serve the domains of a container cluster over HTTPS",
+       "  # Turn HTTPS on, then show the domains and their certificates\n"
+       "  clouduler https enable --email admin@example.com\n"
+       "  clouduler https status\n"},
       {"notify", "Send the problems of a container cluster to webhooks",
        "  # List the webhooks\n"
        "  clouduler notify ls\n"},
@@ -139,6 +145,7 @@ std::vector<CommandSpec> all_commands() {
         network_commands, file_commands, backup_commands, settings_commands})
     add(list());
   add(notify_commands());
+  add(https_commands());
   add({deploy_streams_command()});
   add({status_command(), doctor_command(), openapi_command(), completion_command()});
   for (CommandSpec& command : commands) {

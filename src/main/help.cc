@@ -38,7 +38,7 @@ const std::vector<std::pair<std::string, std::vector<std::string>>>& top_level()
       {"Streams and Kafka (everyday tasks)", {"stream", "topic", "group", "produce", "consume"}},
       {"Streams (operation, backup and recovery)", {"admin", "fsck"}},
       {"Containers (setup)",
-       {"init", "join", "daemon", "settings", "registry", "network", "notify"}},
+       {"init", "join", "daemon", "settings", "registry", "network", "https", "notify"}},
       {"Containers (everyday tasks)",
        {"stack", "service", "instance", "config", "secret", "node", "cluster", "events"}},
       {"Containers (storage)", {"volume", "drive", "mark-drive", "storage"}},

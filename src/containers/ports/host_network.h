@@ -32,6 +32,7 @@ struct HostNetworkStatus {
   std::vector<container::Subnet> attached;  // Networks whose Docker bridge is connected.
   std::vector<core::NodeId> unreached;      // Peers that stopped responding through the tunnel.
   std::vector<std::string> blocked_ports;   // Ingress ports that another program uses.
+  std::vector<core::NodeId> silent = {};  // Peers that have not responded for about three seconds.
 };
 
 /// The network configuration of this machine. Everything that it installs outlives the process, so

@@ -127,7 +127,7 @@ std::string cluster_fields(const ServiceSpec& service) {
                   service.may_share_writers, service.pull_policy, service.updates_at_once,
                   service.files, service.service_labels, service.is_dns_round_robin, service.update,
                   service.rollback, service.stop_delay_ms, service.replaces_unhealthy,
-                  service.is_job) +
+                  service.is_job, service.domains) +
          ingress;
 }
 

@@ -14,6 +14,7 @@ import requests
 from conftest import BINARY, ROOT, free_port, wait_for
 from container_cluster import NO_PULL, PATIENCE_SEC, ContainerNode
 from docker_host import IMAGE, docker_network, run  # noqa: F401
+from https_lab import self_signed
 
 SCHEMATHESIS = pathlib.Path(sys.executable).with_name("schemathesis")
 # 503 is a documented response, for example to a transfer to a node that is down.
@@ -163,6 +164,11 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path, genera
         api.check(f"PUT /v1/{path}", {"url": f"{url}/health"})
         api.check("GET /v1/notifications")
         api.check(f"DELETE /v1/{path}")
+    certificate, key = self_signed(host.dir, "own", "DNS:own.test")
+    api.check("PUT /v1/settings/https", {"enabled": False})
+    api.check("PUT /v1/https/certificates/own", {"pem": certificate.read_text() + key.read_text()})
+    api.check("GET /v1/https")
+    api.check("DELETE /v1/https/certificates/own")
     check_stack_routes(api)
     for path in *created, f"tokens/{token}":
         api.check(f"DELETE /v1/{path}")
@@ -172,6 +178,6 @@ def test_the_container_api_matches_its_document(docker_network, tmp_path, genera
     assert not api.problems, "\n".join(api.problems)
     if generates:
         # These routes connect to a host, or write to a directory, that the request names.
-        excluded = r"^PUT /v1/(backup|volume-backups/repository|registries/|notifications/)"
+        excluded = r"^PUT /v1/(backup|volume-backups/repository|registries/|notifications/|settings/https)"
         api.check_generated_requests(host.dir, excluded=excluded, examples=15)
     assert node.daemon.poll() is None

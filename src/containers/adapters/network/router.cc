@@ -92,6 +92,7 @@ core::Result<void> Router::sync(const PlanPtr& plan, const TunnelKey& key,
     pinged_ = now;
   }
   status_.unreached = probe_.unreached();
+  status_.silent = probe_.silent();
   if (checks_all) checked_ = now;
   namespace_ = router_namespace_id();
   plan_ = plan;

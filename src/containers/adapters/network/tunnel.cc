@@ -213,9 +213,18 @@ void TunnelProbe::ping(const container::NetworkPlan& plan) {
 }
 
 std::vector<core::NodeId> TunnelProbe::unreached() const {
+  return peers_that_missed(kMaxMissedPings);
+}
+
+std::vector<core::NodeId> TunnelProbe::silent() const {
+  constexpr int kMissedPingsOfSilentPeer = 3;
+  return peers_that_missed(kMissedPingsOfSilentPeer);
+}
+
+std::vector<core::NodeId> TunnelProbe::peers_that_missed(int rounds) const {
   std::vector<core::NodeId> nodes;
   for (const auto& [node, missed] : missed_) {
-    if (missed == kMaxMissedPings) nodes.push_back(node);
+    if (missed >= rounds) nodes.push_back(node);
   }
   return nodes;
 }

@@ -62,7 +62,12 @@ class TunnelProbe {
   /// The peers that did not reply to the last several rounds.
   std::vector<core::NodeId> unreached() const;
 
+  /// The peers that did not reply to the last few rounds, which is too early to report them.
+  std::vector<core::NodeId> silent() const;
+
  private:
+  std::vector<core::NodeId> peers_that_missed(int rounds) const;
+
   File socket_;
   std::map<core::NodeId, int> missed_;
 };

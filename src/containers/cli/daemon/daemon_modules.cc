@@ -91,7 +91,11 @@ DaemonModules::DaemonModules(const NodeConfig& config, adapters::DockerEngine& d
                 for (drivers::Module* module : set().all()) append(found, module->find_problems());
                 return found;
               }),
-      notifications_(context_, webhook_client_, health_.problems()) {
+      notifications_(context_, webhook_client_, health_.problems()),
+      address_program_(config.address_command),
+      https_(context_, node.node_ports().worker, node.network(),
+             {certificate_codec_, lego_, proxy_,
+              config.address_command.empty() ? nullptr : &address_program_}) {
   node.images().set_source(
       [this](std::string image, bool always) { return images_.pull(std::move(image), always); });
   docker.cluster_login = [this](const std::string& registry) {

@@ -2,12 +2,17 @@
 
 #include "containers/adapters/docker/docker_engine.h"
 #include "containers/adapters/docker/exec/docker_exec.h"
+#include "containers/adapters/https/address_program.h"
+#include "containers/adapters/https/lego_client.h"
+#include "containers/adapters/https/local_proxy.h"
+#include "containers/adapters/https/openssl_codec.h"
 #include "containers/adapters/volume_backups/local_volume_backups.h"
 #include "containers/adapters/webhooks/curl_webhook_client.h"
 #include "containers/cli/daemon/node_drives.h"
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/health/health_module.h"
+#include "containers/service/modules/https/https_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/network/network_module.h"
@@ -30,8 +35,9 @@ class DaemonModules {
                 drivers::HealthModule::LocalProblems own_problems);
 
   drivers::ModuleSet set() {
-    return {&exec_,        &logs_,    &stats_,   &images_,         &volumes_, &drives_,       &run_,
-            &volume_jobs_, &network_, &storage_, &volume_backups_, &health_,  &notifications_};
+    return {&exec_,           &logs_,   &stats_,         &images_,  &volumes_,
+            &drives_,         &run_,    &volume_jobs_,   &network_, &storage_,
+            &volume_backups_, &health_, &notifications_, &https_};
   }
 
  private:
@@ -52,6 +58,11 @@ class DaemonModules {
   drivers::HealthModule health_;
   adapters::CurlWebhookClient webhook_client_;
   drivers::NotificationsModule notifications_;
+  const adapters::OpensslCertificateCodec certificate_codec_;
+  adapters::LegoClient lego_;
+  adapters::LocalProxy proxy_;
+  adapters::AddressProgram address_program_;
+  drivers::HttpsModule https_;
 };
 
 }  // namespace app

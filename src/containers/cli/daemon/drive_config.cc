@@ -87,11 +87,7 @@ void read_replicated(const yaml::Place& place, DriveConfig& into) {
 }
 
 void read_fence_command(const yaml::Place& place, DriveConfig& into) {
-  into.fence_command = yaml::read_words(place);
-  const bool has_program = !into.fence_command.empty() && into.fence_command[0].starts_with('/');
-  if (!has_program) {
-    place.refuse("must be a list with the absolute path of a program, followed by its arguments");
-  }
+  into.fence_command = read_config_command(place);
 }
 
 constexpr yaml::Key<DriveConfig> kDriveKeys[] = {
@@ -104,6 +100,14 @@ constexpr yaml::Key<DriveConfig> kDriveKeys[] = {
 };
 
 }  // namespace
+
+container::Words read_config_command(const yaml::Place& place) {
+  container::Words command = yaml::read_words(place);
+  if (command.empty() || !command[0].starts_with('/')) {
+    place.refuse("must be a list with the absolute path of a program, followed by its arguments");
+  }
+  return command;
+}
 
 std::map<std::string, DriveConfig> read_drive_configs(const yaml::Place& place) {
   std::map<std::string, DriveConfig> drives;

@@ -116,6 +116,10 @@ constexpr yaml::Key<NodeConfig> kNodeKeys[] = {
      [](const yaml::Place& place, NodeConfig& into) { into.data_dir = read_path(place); }},
     {"role", read_role},
     {"labels", read_node_labels},
+    {"address_command",
+     [](const yaml::Place& place, NodeConfig& into) {
+       into.address_command = read_config_command(place);
+     }},
 };
 
 void read_loopback(const yaml::Place& place, NodeConfig& into) {

@@ -53,6 +53,7 @@ struct NodeConfig {
   /// The first settings of a cluster that this node creates. None: the defaults.
   std::optional<container::FailoverSettings> failover = std::nullopt;
   std::set<std::string> failover_keys = {};  // The settings that the file names.
+  container::Words address_command = {};     // Moves the public address here; empty: there is none.
   bool operator==(const NodeConfig&) const = default;
 };
 

@@ -114,6 +114,14 @@ cmdlog::Outcome apply_one(State& state, const SetHeartbeat& command);
 cmdlog::Outcome apply_one(State& state, const RecordProblems& command);
 cmdlog::Outcome apply_one(State& state, const ReportDelivery& command);
 
+// https/apply_https.cc
+cmdlog::Outcome apply_one(State& state, const SetHttps& command);
+cmdlog::Outcome apply_one(State& state, const ReportDomain& command);
+cmdlog::Outcome apply_one(State& state, const BeginOrder& command);
+cmdlog::Outcome apply_one(State& state, const EndOrder& command);
+cmdlog::Outcome apply_one(State& state, const ClaimAddress& command);
+cmdlog::Outcome apply_one(State& state, const ReportAddress& command);
+
 // apply_stops.cc
 cmdlog::Outcome apply_one(State& state, const SetStopped& command);
 /// Withdraws the runs of the stack's stopped services.

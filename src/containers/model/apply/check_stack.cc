@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/https/domains.h"
 #include "containers/model/network/allocation.h"
 #include "containers/model/placement/claim_rules.h"
 #include "containers/model/run/one_off_writers.h"
@@ -248,6 +249,7 @@ core::Result<void> check(const State& state, const std::string& stack, const Sta
     }
   }
   TRY_VOID(check_services(spec));
+  TRY_VOID(check_domains(state, stack, spec));
   if (const FileUse* missing = find_missing_file(state, spec)) {
     const FileKey file = kept_file(spec, *missing);
     return refuse_stack(

@@ -52,6 +52,7 @@ struct Head {
   VolumeBackups volume_backups;
   std::map<std::string, VolumePolicy> volume_policies;
   Notifications notifications;
+  HttpsState https;
 
   static constexpr std::size_t kFieldsAtFirst = 17;
 };
@@ -87,7 +88,8 @@ Head head_of(const State& state) {
           state.ceph,
           state.volume_backups,
           state.volumes.policies,
-          state.notifications};
+          state.notifications,
+          state.https};
 }
 
 State state_of(Head head) {
@@ -117,6 +119,7 @@ State state_of(Head head) {
   state.volume_backups = std::move(head.volume_backups);
   state.volumes.policies = std::move(head.volume_policies);
   state.notifications = std::move(head.notifications);
+  state.https = std::move(head.https);
   return state;
 }
 

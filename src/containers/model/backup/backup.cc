@@ -8,6 +8,7 @@
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/spec/parts.h"
 #include "containers/model/volume_backups/backup_settings.h"
 
@@ -66,6 +67,7 @@ Backup backup_of(const State& state) {
   }
   for (const auto& [name, row] : state.stacks) {
     if (row.cause.kind == DeployCause::Kind::run) continue;
+    if (name == kProxyStack && has_proxy_stack(state)) continue;  // It follows from `https`.
     backup.stacks[name] = {
         .source = row.source,
         .inputs = row.inputs,
@@ -76,6 +78,7 @@ Backup backup_of(const State& state) {
     }
   }
   add_networks_to_backup(state, backup);
+  if (state.https.settings.is_enabled) backup.https = state.https.settings;
   backup.volumes = saved_volumes(state.volumes);
   if (state.volume_backups.settings != VolumeBackupSettings()) {
     backup.volume_backups = backup_setting_texts(state.volume_backups.settings);

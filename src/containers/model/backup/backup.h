@@ -76,8 +76,9 @@ struct Backup {
   Texts configs;
   Texts secrets;  // Sealed.
   std::map<std::string, StackBackup> stacks;
-  VolumeTable volumes;   // Each row is `missing` or `retired`, as a restore adds it.
-  Texts volume_backups;  // Settings by name; empty: they are the defaults.
+  VolumeTable volumes;                 // Each row is `missing` or `retired`, as a restore adds it.
+  Texts volume_backups;                // Settings by name; empty: they are the defaults.
+  std::optional<HttpsSettings> https;  // None: HTTPS is off.
   bool operator==(const Backup&) const = default;
 };
 

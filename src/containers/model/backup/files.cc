@@ -5,10 +5,12 @@
 
 #include "base/core/check.h"
 #include "base/core/encoding/base64.h"
+#include "base/core/json/message_codec.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
+#include "containers/model/https/https_messages.h"
 
 namespace container {
 namespace {
@@ -93,6 +95,9 @@ core::FileTree files_of(const Backup& backup) {
     files[folder.compose()] = {.content = stack.source};
     if (stack.inputs) add_inputs(files, folder, *stack.inputs);
     if (!stack.images.empty()) files[folder.images()] = {.content = json_file(Json(stack.images))};
+  }
+  if (backup.https) {
+    files[kHttpsFile] = {.content = json_file(core::json_of(https_message(*backup.https)))};
   }
   write_network_files(backup, files);
   write_volume_files(backup, files);

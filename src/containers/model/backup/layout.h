@@ -16,6 +16,7 @@ constexpr const char* kSettingsFile = "settings.json";
 constexpr const char* kNetworksFile = "networks.json";
 constexpr const char* kVolumesFile = "volumes.json";
 constexpr const char* kVolumeBackupsFile = "volume-backups.json";
+constexpr const char* kHttpsFile = "https.json";
 constexpr const char* kSealingKeyFile = "sealing-key";
 
 inline const std::string kConfigsFolder = "configs/";

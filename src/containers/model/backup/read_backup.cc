@@ -9,10 +9,12 @@
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/base64.h"
 #include "base/core/json/json_reader.h"
+#include "base/core/json/message_codec.h"
 #include "containers/model/backup/backup.h"
 #include "containers/model/backup/layout.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
+#include "containers/model/https/https_messages.h"
 #include "containers/model/state/names.h"
 
 namespace container {
@@ -106,6 +108,12 @@ class BackupReader {
     }
     TRY_VOID(read_network_files(files, settings, backup_));
     TRY_VOID(read_volume_files(files, backup_));
+    if (files.contains(kHttpsFile)) {
+      TRY(const Json https, read_json(files, kHttpsFile));
+      const auto saved = core::read_response<api::HttpsChange>(https);
+      if (!saved) return refuse_file(kHttpsFile, "{}", saved.error().context);
+      backup_.https = changed_https({}, *saved);
+    }
     return std::move(backup_);
   }
 

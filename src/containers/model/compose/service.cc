@@ -13,7 +13,28 @@
 namespace container::compose {
 namespace {
 
+/// An empty text is no domain, so that a variable can turn the domain off.
+void read_domains(const Place& place, ServiceDraft& to) {
+  std::vector<DomainRoute>& routes = to.spec.domains;
+  for (const Place& item : place.kind() == Kind::list ? place.items() : std::vector{place}) {
+    const std::string text = read_text(item);
+    if (text.empty()) continue;
+    const auto route = parse_domain_route(text);
+    if (!route) {
+      item.refuse(
+          fmt::format("{} is not a valid DOMAIN:PORT: {}", shown(text), route.error().context));
+    } else if (routes.size() == kMaxServiceDomains) {
+      return item.refuse(fmt::format("a service has at most {} domains", kMaxServiceDomains));
+    } else if (!std::ranges::contains(routes, route->domain, &DomainRoute::domain)) {
+      routes.push_back(*route);
+    } else if (!std::ranges::contains(routes, *route)) {
+      item.refuse(fmt::format("{} is listed with two ports; keep one", shown(route->domain)));
+    }
+  }
+}
+
 constexpr Key<ServiceDraft> kOurKeys[] = {
+    {"domain", read_domains},
     {"shared_writers",
      [](const Place& at, ServiceDraft& to) { to.spec.may_share_writers = read_truth(at); }},
     {"stop_delay",

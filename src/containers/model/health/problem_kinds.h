@@ -52,6 +52,18 @@ inline constexpr Kind kNodeNetwork{"node-network", warning, "run `clouduler doct
 inline constexpr Kind kPortBlocked{"port-blocked", warning, "stop that program or publish another port"};
 inline constexpr Kind kFloatingIp{"floating-ip", warning, "change network.floating_ip"};
 
+inline constexpr Kind kDomainDns{"domain-dns", warning,
+  "make all its A and AAAA records lead to the nodes, or to their load balancer"};
+inline constexpr Kind kDomainPort{"domain-port", warning,
+  "open ports 80 and 443 in that machine's firewalls, or remove the address from DNS"};
+inline constexpr Kind kDomainCertificate{"domain-certificate", warning,
+  "remove the cause; `clouduler https status` shows when the cluster retries"};
+inline constexpr Kind kAcmeClient{"acme-client", warning, "run `apt install lego` on node {}"};
+inline constexpr Kind kHttpsProxy{"https-proxy", warning, "free port 8423, or space in /run, on node {}"};
+inline constexpr Kind kHttpsSecret{"https-secret", warning, "remove it with `clouduler secret rm {}`"};
+inline constexpr Kind kHttpsOff{"https-off", notice, "run `clouduler https enable --email ADDRESS`"};
+inline constexpr Kind kAddressCommand{"address-command", warning, "run the command by hand on that node"};
+
 inline constexpr Kind kServiceFailed{"service-failed", critical,
   "see `clouduler service ps {0}` and `clouduler service logs {0}`"};
 inline constexpr Kind kServiceDegraded{"service-degraded", warning, kServiceFailed.remedy};

@@ -26,6 +26,7 @@ class NetworkPlanner {
     plan_.public_key = facts.public_key;
     plan_.tunnel_port = state_.network.settings.tunnel_port;
     plan_.mtu = tunnel_mtu(state_);
+    plan_.has_proxy = state_.https.settings.is_enabled;
     for (const auto& [name, network] : state_.network.networks) {
       if (find_conflicting_route(state_, state_.nodes.at(self_), network.subnet) != nullptr)
         continue;

@@ -65,6 +65,7 @@ struct NetworkPlan {
   std::map<Ipv4, Ipv4> shown_addresses;
   NamePlan names;
   ProbePlan probes;
+  bool has_proxy = false;  // The HTTPS proxy may connect from the host to all routed addresses.
   bool operator==(const NetworkPlan&) const = default;
 };
 

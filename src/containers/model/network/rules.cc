@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/network/address_layout.h"
 #include "containers/model/network/dns/dns_message.h"
 
@@ -237,6 +238,29 @@ void add_path_to_router(const std::vector<Subnet>& subnets, Ruleset& rules) {
                                   is_routed + " masquerade fully-random"});
 }
 
+/// Sends the proxy's connections to backends through the router, as those of an ingress port, and
+/// keeps the proxy from the host's loopback addresses and from Docker's other networks.
+void add_proxy_path(Ruleset& rules) {
+  const std::string from_proxy = fmt::format("meta skgid {} ct state new ", kProxyGroup);
+  const std::string to_cluster = "ip daddr @inner_sources ip daddr != 127.0.0.0/8";
+  rules.add_chain(
+      "proxy_route",
+      {"type route hook output priority -150; policy accept;",
+       from_proxy + to_cluster + " " + set_mark("ct", kIngressFlowMark | kRoutedFlowMark),
+       fmt::format("{} ct direction original {} {}", has_flow_mark(kRoutedFlowMark), to_cluster,
+                   set_mark("meta", kToRouterMark))});
+  const std::string to_loopback = from_proxy + "ip daddr 127.0.0.0/8 ";
+  rules.add_chain(
+      "proxy_limits",
+      {"type filter hook output priority 0; policy accept;",
+       has_flow_mark(kIngressFlowMark) + " accept",
+       fmt::format("oifname \"{}\" ip daddr != {} ct state new goto refuse", kUplinkOnHost,
+                   text_of(kUplink)),
+       fmt::format("{}th dport {{ {}, {} }} accept", to_loopback, kDnsPort, kChallengePort),
+       to_loopback + "goto refuse", from_proxy + "oifname \"docker0\" goto refuse",
+       from_proxy + "oifname \"br-*\" goto refuse"});
+}
+
 }  // namespace
 
 std::string router_rules(const NetworkPlan& plan) {
@@ -248,11 +272,12 @@ std::string router_rules(const NetworkPlan& plan) {
 }
 
 std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports,
-                       const std::vector<std::string>& internal_bridges) {
+                       const std::vector<std::string>& internal_bridges, bool has_proxy) {
   Ruleset rules;
   add_host_guard(subnets, rules);
   add_path_to_router(subnets, rules);
   add_ingress_ports(ports, internal_bridges, rules);
+  if (has_proxy) add_proxy_path(rules);
   return rules.script();
 }
 

@@ -20,6 +20,7 @@ std::string router_rules(const NetworkPlan& plan);
 /// cluster's `subnets` that do not come from the subnet's bridge. Clients on `internal_bridges`,
 /// whose names must have no quotes or wildcards, do not reach the ports.
 std::string host_rules(const std::vector<Subnet>& subnets, const std::vector<IngressPort>& ports,
-                       const std::vector<std::string>& internal_bridges = {});
+                       const std::vector<std::string>& internal_bridges = {},
+                       bool has_proxy = false);
 
 }  // namespace container

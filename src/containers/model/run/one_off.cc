@@ -42,6 +42,7 @@ ServiceSpec one_off_service(ServiceSpec service, const OneOffRequest& request) {
   service.health = HealthCheck{.test = {"NONE"}, .interval_ms = 0, .timeout_ms = 0, .retries = 0};
   service.container_name.clear();
   service.ports.clear();
+  service.domains.clear();
   service.depends_on.clear();
   service.labels.clear();
   service.service_labels.clear();

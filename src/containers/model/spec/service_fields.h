@@ -138,6 +138,7 @@ constexpr void describe_service(Row row) {
   row(&S::may_share_writers, {"x-clouduler", "may share writers"});
   row(&S::stop_delay_ms, {"x-clouduler", "stop delay ms", kKeep, kOperations});
   row(&S::replaces_unhealthy, {"x-clouduler", "replaces unhealthy", kKeep, kOperations});
+  row(&S::domains, {"x-clouduler", "domain", kKeep, feature::kHttps.level});
 }
 
 /// Calls `visit(field, value in left, value in right)` for each field. `left` may be mutable.

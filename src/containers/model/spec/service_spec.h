@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/core/shared.h"
+#include "containers/model/spec/domain_route.h"
 #include "containers/model/spec/engine_options.h"
 #include "containers/model/spec/stack_behavior.h"
 #include "containers/model/spec/update_policy.h"
@@ -229,6 +230,7 @@ struct ServiceSpec {
   bool reads_remotely = false;
   std::string second_writer_of =
       {};  // With `runs_once`: the stack beside whose writers it may run.
+  std::vector<DomainRoute> domains = {};
   static constexpr std::size_t kFieldsAtFirst = 42;
   bool operator==(const ServiceSpec&) const = default;
 };

@@ -89,6 +89,10 @@ std::string field_text(const PublishedPort& port) {
                      port.container_port, port.protocol, mode);
 }
 
+std::string field_text(const DomainRoute& route) {
+  return text_of(route);
+}
+
 std::string field_text(const Dependency& dependency) {
   const char* until = "started";
   if (dependency.until == AwaitUntil::healthy) until = "healthy";

@@ -11,6 +11,7 @@
 #include "base/core/ids.h"
 #include "base/core/time.h"
 #include "containers/model/drives/mount_row.h"
+#include "containers/model/https/https_state.h"
 #include "containers/model/network/network_commands.h"
 #include "containers/model/notifications/notification_state.h"
 #include "containers/model/registry/registry_login.h"
@@ -404,7 +405,8 @@ using Command = std::variant<
     CompleteFence, ReleaseFencedClaims, ChangeVolumes, ReportVolumes, SetStopped, BeginVolumeJob,
     EndVolumeJob, AttemptVolumeJob, SettleVolume, SetCeph, SetVolumeBackupSettings, SetVolumePolicy,
     CompleteVolumeBackup, FailVolumeBackup, ReportRetention, SetWebhook, RemoveWebhook,
-    SetHeartbeat, RecordProblems, ReportDelivery>;
+    SetHeartbeat, RecordProblems, ReportDelivery, SetHttps, ReportDomain, BeginOrder, EndOrder,
+    ClaimAddress, ReportAddress>;
 
 }  // namespace container
 

@@ -21,6 +21,7 @@ struct EventType {
 inline constexpr EventType kEventTypes[] = {
     {"access-granted", "access token {token} was created"},
     {"access-revoked", "access token {token} was revoked"},
+    {"address-moved", "the address_command of node {node} has moved the public address there"},
     {"backup-changed", "{}"},
     {"backup-failed", "the backup failed: {}"},
     {"backup-works", "the backup succeeded after an earlier failure"},
@@ -41,6 +42,7 @@ inline constexpr EventType kEventTypes[] = {
      "node's state",
      InBackup::yes},
     {"heartbeat-changed", "the outgoing heartbeat was {}"},
+    {"https-changed", "an operator changed the settings of HTTPS, which is {}", InBackup::yes},
     {"instance-completed", "{instance} {state} with exit code {exit_code}"},
     {"instance-failed", "{instance} {state} with exit code {exit_code}"},
     {"instance-moved", "an operator requested a move of {instance} to node {node}", InBackup::no,

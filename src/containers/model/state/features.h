@@ -59,5 +59,7 @@ inline constexpr auto kBindRollback = since(11, "rolling back a relative bind");
 inline constexpr auto kLargeUploads = since(11, "uploading more than 4 MiB of relative binds");
 /// State::notifications and its commands.
 inline constexpr auto kNotifications = since(11, "a webhook or a heartbeat");
+/// State::https, its commands, and ServiceSpec::domains.
+inline constexpr auto kHttps = since(11, "HTTPS");
 
 }  // namespace container::feature

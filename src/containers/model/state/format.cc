@@ -117,7 +117,7 @@ std::uint32_t format_of(const Command& command) {
   }
   // Commands are only ever appended. These are the numbers of commands at levels 1, 2 and so on.
   constexpr std::array<std::size_t, kNewestFormat> kCommands{25, 32, 34, 35, 35, 42,
-                                                             47, 52, 59, 65, 70};
+                                                             47, 52, 59, 65, 76};
   static_assert(kCommands.back() == std::variant_size_v<Command>, "a new command needs a level");
   const auto earlier = std::ranges::upper_bound(kCommands, command.index()) - kCommands.begin();
   return kOldestFormat + static_cast<std::uint32_t>(earlier);

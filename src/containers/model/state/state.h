@@ -14,6 +14,7 @@
 #include "base/core/ids.h"
 #include "base/core/time.h"
 #include "containers/model/drives/mount_row.h"
+#include "containers/model/https/https_state.h"
 #include "containers/model/network/network_state.h"
 #include "containers/model/notifications/notification_state.h"
 #include "containers/model/placement/claim.h"
@@ -236,6 +237,7 @@ struct State {
   CephRow ceph;
   VolumeBackups volume_backups;
   Notifications notifications;
+  HttpsState https;
   std::map<std::string, core::Shared<StackGroups>> groups;  // Derived from `stacks`.
   bool operator==(const State&) const = default;
 };

@@ -29,6 +29,7 @@
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/health/status_route.h"
+#include "containers/service/modules/https/https_routes.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/network/network_module.h"
@@ -424,6 +425,23 @@ Section notification_section() {
   }};
 }
 
+Section https_section() {
+  return {"HTTPS", {
+    {kRead, "/v1/https", kViewer, kNoBody, with<show_https>(),
+     "Returns the settings, each domain with its check and its certificate, and the certificates "
+     "that users have added. `address_holder` is the node that runs its `address_command`."},
+    {kPut, "/v1/https/certificates/{name}", kAdmin, kListenerLimit, with<add_certificate>(),
+     "Adds or replaces a certificate. `pem` has its chain and its key."},
+    {kDelete, "/v1/https/certificates/{name}", kAdmin, kListenerLimit, with<remove_certificate>(),
+     "Removes a certificate that a user has added."},
+    {kRead, "/v1/settings/https", kViewer, kNoBody, from_view<https_settings>(),
+     "Returns the settings of HTTPS."},
+    {kPut, "/v1/settings/https", kAdmin, kListenerLimit, with<change_https>(),
+     "Changes any of those settings, and deploys or removes the proxy's `stack`. Returns 409 while "
+     "a stack or a program has one of the proxy's ports."},
+  }};
+}
+
 Section settings_section() {
   return {"Settings", {
     {kRead, "/v1/settings", kViewer, kNoBody, from_view<all_settings>(),
@@ -508,7 +526,7 @@ const Router<ContainerApi>& container_router() {
       {cluster_section(), node_section(), stack_section(), service_section(), instance_section(),
        monitoring_section(), network_section(), file_section(), storage_section(),
        own_storage_section(), volume_backup_section(), image_section(), notification_section(),
-       settings_section(), backup_section(),
+       https_section(), settings_section(), backup_section(),
        token_routes<ContainerApi>("/v1/access", "/v1/access/{name...}"), fallback_section()});
   return router;
 }

@@ -345,6 +345,7 @@ core::Result<DeployRequest> read_deploy_request(const container::State& state,
   if (is_new) TRY_VOID(check_is_new(state, stack, parsed.spec));
   request.command.is_new = is_new && state.cluster.supports(container::feature::kDefaultDrive);
   TRY_VOID(check_network_changes(state, stack, parsed.spec));
+  TRY_VOID(check_proxy_labels(state, stack, parsed.spec));
   add_cluster_warnings(state, stack, parsed, request.warnings);
   fit_format_level(state, stack, parsed.spec, request.warnings);
   warn_of_host_port_order(parsed.spec, request.warnings);

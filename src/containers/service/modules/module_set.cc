@@ -3,6 +3,7 @@
 #include "containers/service/modules/drives/drives_module.h"
 #include "containers/service/modules/exec/exec_module.h"
 #include "containers/service/modules/health/health_module.h"
+#include "containers/service/modules/https/https_module.h"
 #include "containers/service/modules/images/images_module.h"
 #include "containers/service/modules/logs/logs_module.h"
 #include "containers/service/modules/network/network_module.h"
@@ -17,9 +18,9 @@
 namespace drivers {
 
 std::vector<Module*> ModuleSet::all() const {
-  std::vector<Module*> modules{exec,           logs,   stats,        images,  volumes,
-                               drives,         run,    volume_jobs,  network, storage,
-                               volume_backups, health, notifications};
+  std::vector<Module*> modules{exec,           logs,   stats,         images,  volumes,
+                               drives,         run,    volume_jobs,   network, storage,
+                               volume_backups, health, notifications, https};
   std::erase(modules, nullptr);
   return modules;
 }

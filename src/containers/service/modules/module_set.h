@@ -18,6 +18,7 @@ class NetworkModule;
 class NotificationsModule;
 class StorageModule;
 class HealthModule;
+class HttpsModule;
 
 /// The modules of a node. A daemon has all of them. A test may omit a module if it calls none of
 /// that module's routes.
@@ -35,6 +36,7 @@ struct ModuleSet {
   VolumeBackupsModule* volume_backups = nullptr;
   HealthModule* health = nullptr;
   NotificationsModule* notifications = nullptr;
+  HttpsModule* https = nullptr;
 
   std::vector<Module*> all() const;
 };

@@ -60,7 +60,7 @@ Task<void> NetworkKeeper::run() {
     is_due_ = false;
     const bool is_inspected = inspected_ && began - *inspected_ < kCheckInterval;
     if (is_available(*view_()) && !is_inspected) co_await inspect(view_());
-    const bool is_current = first_committed_ && view_()->applied >= *first_committed_;
+    const bool is_current = is_view_current();
     if (is_current && !is_available(*view_())) {
       // A forced quorum recovery can return to a format level without the cluster network.
       (void)co_await ports_.network->apply(empty_plan);
@@ -120,6 +120,7 @@ Task<void> NetworkKeeper::apply(StatePtr view) {
   configured_ = view->applied;
   if (withheld_.empty()) has_applied_all_runs_ = true;
   attached_ = std::move(status->attached);
+  silent_ = {status->silent.begin(), status->silent.end()};
   facts_.unreached = std::move(status->unreached);
   if (!witness_.is_reliable(ports_.timers.now())) facts_.unreached.clear();
   facts_.blocked_ports = std::move(status->blocked_ports);

@@ -51,6 +51,12 @@ class NetworkKeeper {
   /// The ingress ports, such as `80/tcp`, that the host had open after its last change.
   const container::Words& open_ports() const { return open_ports_; }
 
+  /// Whether the view has caught up with a proof of quorum since this process started.
+  bool is_view_current() const { return first_committed_ && view_()->applied >= *first_committed_; }
+
+  /// As ports::HostNetworkStatus::silent.
+  const std::set<core::NodeId>& silent_nodes() const { return silent_; }
+
   /// Whether facts() is complete enough for the node's first report.
   bool is_ready() const;
 
@@ -81,6 +87,7 @@ class NetworkKeeper {
   std::set<container::Run> withheld_;  // Their addresses are not in plan_.
   std::vector<container::Subnet> attached_;
   container::Words open_ports_;
+  std::set<core::NodeId> silent_;
   std::uint64_t passes_begun_ = 0;
   std::uint64_t passes_done_ = 0;
   bool has_applied_all_runs_ = false;

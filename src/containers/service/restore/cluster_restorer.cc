@@ -122,6 +122,10 @@ void describe_images(const api::DeployResult& response, RestoreStep& step) {
 ports::Task<core::Result<void>> compare_file(AdminClient& client, ClusterRestorer::Diff diff,
                                              RestoreStep& step) {
   CO_TRY(const auto present, co_await find_present<api::File>(client, step.target));
+  if (present && step.keeps_present) {
+    step.change = "none";
+    co_return core::Result<void>();
+  }
   CO_TRY(auto request, core::read_request<api::FileContent>(step.body));
   request.dry_run = true;
   CO_TRY(const auto response, co_await client.put<api::FileResult>(step.target, request));

@@ -6,12 +6,15 @@
 #include <utility>
 
 #include "base/core/encoding/base64.h"
+#include "base/core/encoding/duration.h"
 #include "base/core/encoding/percent.h"
 #include "containers/model/api/network.h"
 #include "containers/model/api/settings.h"
 #include "containers/model/backup/network_backup.h"
 #include "containers/model/backup/volume_backup.h"
 #include "containers/model/compose/compose.h"
+#include "containers/model/https/certificates.h"
+#include "containers/model/https/https_messages.h"
 #include "containers/model/state/files.h"
 #include "containers/service/api/deploy_request.h"
 
@@ -188,11 +191,14 @@ RestoreStep file_step(const FileKey& file, const std::string& text) {
           .what = text_of(file),
           .target = fmt::format("/v1/{}/{}", file.is_secret ? "secrets" : "configs", file.name),
           .body = core::json_of(api::FileContent{.base64 = core::to_base64(text)}),
-          .text = file.is_secret ? "" : text};
+          .text = file.is_secret ? "" : text,
+          .keeps_present =
+              file.is_secret && (file.name == container::kAcmeAccountSecret ||
+                                 file.name.starts_with(container::kOrderedCertificatePrefix))};
 }
 
-/// The configs and secrets that the stack uses.
-std::set<FileKey> files_used_by(const StackBackup& stack) {
+/// The configs and secrets that the stack uses, and the certificates that may serve its domains.
+std::set<FileKey> files_used_by(const StackBackup& stack, const container::Texts& secrets) {
   const auto read = [&](const std::string& path) -> core::Result<NearbyFile> {
     const auto found = stack.inputs->files.find(path);
     if (found == stack.inputs->files.end()) return core::fail(Errc::not_found, path);
@@ -203,6 +209,13 @@ std::set<FileKey> files_used_by(const StackBackup& stack) {
   std::set<FileKey> used;
   for (const auto& [name, service] : parsed.spec.services) {
     for (const container::FileUse& use : service.files) used.insert(kept_file(parsed.spec, use));
+    for (const container::DomainRoute& route : service.domains) {
+      used.insert({true, container::ordered_certificate_secret(route.domain)});
+    }
+    if (service.domains.empty()) continue;
+    for (const auto& [secret, text] : secrets) {
+      if (secret.starts_with(container::kOwnCertificatePrefix)) used.insert({true, secret});
+    }
   }
   return used;
 }
@@ -232,7 +245,8 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
                                                      const std::set<std::string>& stacks) {
   TRY_VOID(check_stacks(backup, stacks));
   std::set<FileKey> wanted;
-  for (const std::string& name : stacks) wanted.merge(files_used_by(backup.stacks.at(name)));
+  for (const std::string& name : stacks)
+    wanted.merge(files_used_by(backup.stacks.at(name), backup.secrets));
   const auto is_wanted = [&](const FileKey& file) {
     return stacks.empty() || wanted.contains(file);
   };
@@ -268,6 +282,12 @@ core::Result<std::vector<RestoreStep>> restore_steps(const container::Backup& ba
     if (stacks.empty() && network.is_standalone) order.add_network(name);
   }
   order.add_stacks();
+  // After the certificates, so that none is ordered, and last, because its ports may be taken.
+  if (stacks.empty() && backup.https) {
+    steps.push_back({.what = "settings of HTTPS",
+                     .target = "/v1/settings/https",
+                     .body = core::json_of(https_message(*backup.https))});
+  }
   return steps;
 }
 

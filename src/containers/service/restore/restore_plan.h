@@ -28,6 +28,7 @@ struct RestoreStep {
   std::string floating_ip{};      // Of the network settings. It is reported and never set.
   container::VolumeTable volumes{};  // The rows to restore, or those that a stack uses.
   std::string note{};                // A line about what the operator must do by hand.
+  bool keeps_present = false;        // Of a file: the cluster's own may be newer, and stays.
 };
 
 /// The steps for a decrypted backup, each after its dependencies. If `stacks` is not empty, only

@@ -66,7 +66,8 @@ TEST(ServiceFieldsTest, NoFieldHasTwoRows) {
 // apply() depends on this, so nodes of different releases must agree on it.
 TEST(ServiceFieldsTest, TheFieldsThatKeepContainersAreThoseOfEarlierReleases) {
   const auto services = single_changes();
-  const std::set<std::size_t> kept{9, 10, 16, 29, 30, 31, 32, 34, 38, 41, 44, 45, 46, 47, 48, 55};
+  const std::set<std::size_t> kept{9,  10, 16, 29, 30, 31, 32, 34, 38,
+                                   41, 44, 45, 46, 47, 48, 55, 57};
   for (std::size_t i = 0; i < services.size(); ++i) {
     EXPECT_EQ(makes_same_containers({}, services[i]), kept.contains(i)) << "field " << i;
   }
@@ -74,7 +75,7 @@ TEST(ServiceFieldsTest, TheFieldsThatKeepContainersAreThoseOfEarlierReleases) {
 
 TEST(ServiceFieldsTest, EachAppendedFieldNeedsTheLevelThatAddedIt) {
   std::vector<std::uint32_t> expected(ServiceSpec::kFieldsAtFirst, 1);
-  expected.insert(expected.end(), {2, 3, 6, 7, 7, 7, 7, 7, 7, 7, 7, 10, 10, 11, 11});
+  expected.insert(expected.end(), {2, 3, 6, 7, 7, 7, 7, 7, 7, 7, 7, 10, 10, 11, 11, 11});
   std::vector<std::uint32_t> levels;
   for (const ServiceSpec& service : single_changes()) levels.push_back(level_with(service));
   EXPECT_EQ(levels, expected);
@@ -126,7 +127,7 @@ std::size_t count_fields() {
 TEST(ServiceFieldsTest, ANewFieldOfANestedStructIsNoticed) {
   EXPECT_EQ(count_fields<ServiceSpec>() - boost::pfr::tuple_size_v<ServiceSpec> -
                 boost::pfr::tuple_size_v<EngineOptions>,
-            74U)
+            77U)
       << "give the new field a level in format.cc and a text in spec_text.cc, then update this "
          "count";
 }

@@ -3,6 +3,7 @@
 #include <iterator>
 #include <string>
 
+#include "containers/model/spec/parts.h"
 #include "containers/model/state/features.h"
 #include "tests/containers/model/state/random_mount_commands.h"
 #include "tests/containers/model/state/random_volume_commands.h"
@@ -43,6 +44,9 @@ class Proposer {
     }
     if (state_.cluster.supports(container::feature::kNotifications) && random_.chance(2)) {
       return notification_command();
+    }
+    if (state_.cluster.supports(container::feature::kHttps) && random_.chance(4)) {
+      return https_command();
     }
     if (has_operations() && random_.chance(20)) return operations_command();
     switch (random_.below(33)) {
@@ -125,6 +129,25 @@ class Proposer {
     problem.kind = std::to_string(below(3));
     return container::RecordProblems{
         lead(), state_.notifications.recorded, {problem}, {std::to_string(below(3))}, time()};
+  }
+
+  std::string drawn_domain() { return "d" + std::to_string(below(3)) + ".test"; }
+
+  Command https_command() {
+    const container::HttpsState& https = state_.https;
+    const auto [domain, row] = one_of(https.domains);
+    const std::string failure = random_.chance(50) ? "refused" : "";
+    switch (below(6)) {
+      case 0: return container::SetHttps{{.is_enabled = random_.chance(90)}, https.version, time()};
+      case 1:
+        return container::ReportDomain{
+            lead(), drawn_domain(), {container::DomainCheck::Result::ok, failure, true}, time()};
+      case 2: return container::BeginOrder{lead(), domain, row.order, time()};
+      case 3: return container::EndOrder{domain, row.order, failure, random_.chance(50)};
+      case 4:
+        return container::ClaimAddress{life(node()), https.address.version, random_.chance(20)};
+      default: return container::ReportAddress{https.address.version, failure, time()};
+    }
   }
 
   bool has_operations() const { return state_.cluster.supports(container::feature::kOperations); }
@@ -355,6 +378,10 @@ class Proposer {
     }
     container::StackSpec spec = stack(services);
     if (random_.chance(40)) add_cluster_networks(spec);
+    for (auto& [service, one] : spec.services) {
+      if (!state_.https.settings.is_enabled || !is_on_cluster_network(spec, one)) continue;
+      one.domains = {{.domain = drawn_domain()}};
+    }
     if (random_.chance(30)) {
       spec.configs["text"].external = "f" + std::to_string(below(2));
       for (auto& [service, one] : spec.services) one.files = {{.source = "text", .target = "/a"}};

@@ -14,12 +14,12 @@ from conftest import BINARY, PATIENCE_SEC, ROOT, wait_for
 from container_cluster import ContainerNode
 from doc_examples import container_steps
 from docker_host import IMAGE, Network
+from https_lab import Pebble, import_traefik
 from network_lab import image_from_programs
 
 pytestmark = pytest.mark.long
 
 PAGE = "docs/how-to/containers-http-routing.md"
-TRAEFIK = ROOT / "build/tools/traefik/bin/traefik"
 SCHEMA = ROOT / "src/containers/service/api/discovery/traefik_schema.cc"
 DOMAIN = "example.test"
 API = "http://127.0.0.1:8420"
@@ -33,33 +33,20 @@ class Site:
     def __init__(self, network, folder):
         self.folder, self.address = folder, f"{network.prefix}.100"
         self.a, self.b = (network.host(name, on_boot=self.start_resolver) for name in "ab")
+        self.pebble = Pebble(self.b, folder)
         self.env = {name: value for name, value in os.environ.items() if not name.startswith("CLOUDULER_")} | {
-            "ADDRESS": self.address, "DOMAIN": DOMAIN, "ACME_URL": f"https://{self.b.address}:14000/dir",
-            "ACME_CA": str(folder / "pebble.crt"), "CURL_CA_BUNDLE": str(folder / "issuer.crt")}
+            "ADDRESS": self.address, "DOMAIN": DOMAIN, "ACME_URL": self.pebble.directory,
+            "ACME_CA": str(self.pebble.ca), "CURL_CA_BUNDLE": str(self.pebble.root)}
         for host in (self.a, self.b):
             host.docker("tag", IMAGE, "busybox")
-        # Traefik needs the dynamic loader, which ldd lists only for a program that has libraries.
-        image_from_programs([self.a], "traefik:v3.7", {"traefik": TRAEFIK, "env": shutil.which("env")}, ["traefik"])
+        import_traefik([self.a])
         image_from_programs([self.b], "prom/prometheus", {"prometheus": shutil.which("prometheus")}, ["prometheus"])
-        self.start_pebble()
 
     def start_resolver(self, host):
         (host.dir / "resolv.conf").write_text("nameserver 127.0.0.53\n")
         host.run("mount", "--bind", host.dir / "resolv.conf", "/etc/resolv.conf")
         host.run("dnsmasq", "--conf-file=/dev/null", "--pid-file=/run/resolver.pid", "--no-resolv", "--no-hosts", "--bind-interfaces",
                  "--listen-address=127.0.0.53", "--local=/#/", f"--address=/{DOMAIN}/{self.address}")
-
-    def start_pebble(self):
-        self.shell("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble "
-                   f"-addext subjectAltName=IP:{self.b.address} -keyout pebble.key -out pebble.crt")
-        (self.folder / "pebble.json").write_text(json.dumps({"pebble": {
-            "listenAddress": f"{self.b.address}:14000", "managementListenAddress": f"{self.b.address}:15000", "httpPort": 80,
-            "tlsPort": 443, "certificate": str(self.folder / "pebble.crt"), "privateKey": str(self.folder / "pebble.key")}}))
-        with (self.folder / "pebble.log").open("w") as log:
-            self.b.popen("pebble", "-config", self.folder / "pebble.json", "-dnsserver", "127.0.0.53:53", stdout=log, stderr=log,
-                         env=self.env | {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"})
-        wait_for("pebble to serve its root certificate", lambda: self.shell(
-            f"curl -fs --cacert pebble.crt -o issuer.crt https://{self.b.address}:15000/roots/0 && echo done || true"))
 
     def start_cluster(self):
         api = {"listen": "0.0.0.0:8420", "tls_cert": str(self.folder / "api.crt"), "tls_key": str(self.folder / "api.key")}
@@ -90,7 +77,7 @@ class Site:
         while not step.matches(printed := self.shell(f"set +e\n({step.commands}) 2>&1; true")) and time.monotonic() < deadline:
             time.sleep(0.5)
         if not step.matches(printed):
-            print(self.shell("cat pebble.log\n"
+            print(self.shell(f"cat {self.pebble.log}\n"
                              "for id in edge.traefik.1 metrics.prometheus.1; do clouduler instance logs $id 2>&1 || true; done"))
         return step.check(printed)
 
@@ -124,7 +111,7 @@ class Site:
 
 @pytest.fixture(scope="module")
 def site():
-    assert TRAEFIK.exists() and shutil.which("prometheus"), "Traefik or Prometheus is missing; `./dev test long network` installs them"
+    assert shutil.which("prometheus"), "Prometheus is missing; `./dev test long network` installs it"
     network = Network()
     with tempfile.TemporaryDirectory(prefix="clouduler-routing-") as folder:
         try:

@@ -45,6 +45,21 @@ TEST(RestoreTest, WhatAStackUsesIsThereBeforeIt) {
                           "stack job", "stack web"));
 }
 
+TEST(RestoreTest, CertificatesComeBeforeTheirStacksAndHttpsComesLast) {
+  container::Backup backup;
+  backup.https = container::HttpsSettings{.is_enabled = true};
+  backup.secrets = {
+      {"clouduler-acme.a.test", "a"}, {"clouduler-acme.b.test", "b"}, {"clouduler-cert.own", "c"}};
+  backup.stacks["web"] = {.source = "services: {a: {image: x, x-clouduler: {domain: a.test}}}\n",
+                          .inputs = StackInputs()};
+  EXPECT_EQ(names_of(restore_steps(backup, {})).back(), "settings of HTTPS");
+  const auto steps = restore_steps(backup, {"web"});
+  ASSERT_THAT(names_of(steps), ElementsAre("secret clouduler-acme.a.test",
+                                           "secret clouduler-cert.own", "stack web"));
+  EXPECT_TRUE(steps->at(0).keeps_present);
+  EXPECT_FALSE(steps->at(1).keeps_present);
+}
+
 TEST(RestoreTest, AScaledStackIsRestoredWithItsReplicas) {
   container::Backup backup = some_backup();
   EXPECT_FALSE(core::json_of(restore_steps(backup, {"job"})->back().deploy).contains("replicas"));

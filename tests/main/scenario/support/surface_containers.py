@@ -7,6 +7,7 @@ from container_cluster import FAST
 from container_golden import content
 from docker_host import IMAGE
 from golden_host import LOGIN, REGISTRY, start_registry
+from https_lab import import_traefik, self_signed
 from network_lab import HEALTHCHECK, web
 from surface_probe import Probe
 
@@ -83,6 +84,23 @@ def use_notifications(probe, node):
     probe.command("notify rm", "spare")
     probe.call("DELETE", "/v1/notifications/webhooks/{ops}")
     probe.call("DELETE", "/v1/notifications/heartbeat")
+
+
+def use_https(probe, node):
+    """It has no email address, so it orders nothing, and it checks no domain."""
+    import_traefik([node.host])
+    certificate, key = self_signed(node.dir, "own", "DNS:own.test")
+    probe.call("PUT", "/v1/stacks/{site}", {"compose": json.dumps({"services": {"web": web(**{"x-clouduler": {"domain": "own.test"}})}})})
+    probe.command("https enable", "--domain-checks", "off", "--trusted-proxy", "10.0.0.1")
+    probe.call("PUT", "/v1/settings/https", {"enabled": True})
+    probe.command("https add-certificate", "own", "--cert-file", certificate, "--key-file", key)
+    probe.call("PUT", "/v1/https/certificates/{spare}", {"pem": certificate.read_text() + key.read_text()})
+    probe.read("/v1/https /v1/settings/https")
+    probe.command("https status")
+    probe.call("DELETE", "/v1/https/certificates/{spare}")
+    probe.command("https remove-certificate", "own")
+    probe.command("https disable")
+    probe.command("stack rm", "site", "--wait")
 
 
 def use_backup(probe, node):
@@ -207,6 +225,7 @@ def container_entries(network, folder):
     use_settings(probe, a)
     use_images(probe, a)
     use_notifications(probe, a)
+    use_https(probe, a)
     use_stacks(probe, a)
     read_everything(probe)
     use_backup(probe, a)

@@ -39,7 +39,10 @@ void HostIngress::reset() {
 core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const Words& blocked,
                                      bool checks_all) {
   // Marked packets must have their route before the table marks any.
-  if (routing_.take_change() || checks_all) TRY_VOID(sync_uplink_routing());
+  const bool has_proxy_changed = plan.has_proxy != has_proxy_;
+  if (routing_.take_change() || checks_all || has_proxy_changed) {
+    TRY_VOID(sync_uplink_routing(plan.has_proxy));
+  }
   const bool may_be_flushed = rules_.take_change() || is_fresh_;
   if (may_be_flushed) has_docker_nftables_ = has_docker_nftables();
   std::vector<IngressPort> ports;
@@ -53,8 +56,9 @@ core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const W
     TRY(internal, find_internal_bridges());
   }
   if (may_be_flushed || ports != ports_ || plan.subnets != subnets_ ||
-      internal != internal_bridges_) {
-    TRY_VOID(load_rules(host_rules(plan.subnets, ports, internal)));
+      internal != internal_bridges_ || has_proxy_changed) {
+    TRY_VOID(load_rules(host_rules(plan.subnets, ports, internal, plan.has_proxy)));
+    has_proxy_ = plan.has_proxy;
     internal_bridges_ = std::move(internal);
     (void)rules_.take_change();
     // Someone may have flushed the rules between the two calls above.
@@ -65,7 +69,7 @@ core::Result<void> HostIngress::sync(const container::NetworkPlan& plan, const W
                        (may_be_flushed && !udp_ports.empty());
     has_lost_backends_ = has_lost_backends_ ||
                          !std::ranges::includes(ingress_backends(ports), ingress_backends(ports_));
-    had_ports_ = had_ports_ || !ports.empty();
+    had_ports_ = had_ports_ || !ports.empty() || plan.has_proxy;
     ports_ = std::move(ports);
     subnets_ = plan.subnets;
     return allow_ingress();

@@ -33,6 +33,7 @@ class HostIngress {
   bool has_lost_backends_ = false;
   bool has_udp_changes_ = true;
   bool had_ports_ = false;
+  bool has_proxy_ = false;
   std::vector<std::string> internal_bridges_;
   std::vector<container::Subnet> subnets_;
   std::vector<container::IngressPort> ports_;  // The open ones.

@@ -54,7 +54,47 @@ std::string Catalog::choose_network(const Service& service, const std::string& w
 }
 
 std::vector<container::Backend> Catalog::backends(const Service& service) const {
-  return container::backends_of(state_, health_, service.key);
+  auto all = container::backends_of(state_, health_, service.key);
+  if (!proxy_silent_) return all;
+  auto responsive = all;
+  std::erase_if(responsive, [this](const container::Backend& one) {
+    return !one.gets_traffic() || proxy_silent_->contains(one.node);
+  });
+  return responsive.empty() ? all : responsive;
+}
+
+std::optional<std::vector<container::Ipv4>> Catalog::resolve_name(const Service& client,
+                                                                  const std::string& name) const {
+  const container::Words networks =
+      container::cluster_networks_of(*client.stack, client.key.stack, *client.spec);
+  const auto is_name = [&name](const std::string& one) { return lower_case(one) == name; };
+  for (const bool is_own_stack : {true, false}) {
+    for (const Service& other : services_) {
+      if ((other.key.stack == client.key.stack) != is_own_stack) continue;
+      for (const container::NetworkUse& use : other.spec->networks) {
+        const bool has_name = is_name(other.key.service) || is_name(other.spec->container_name) ||
+                              std::ranges::any_of(use.aliases, is_name);
+        if (!has_name) continue;
+        const std::string network = network_name(*other.stack, other.key.stack, use.network);
+        if (!std::ranges::contains(networks, network)) continue;
+        return container::serving_addresses(backends(other), network);
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+bool Catalog::is_outside(container::Ipv4 address) const {
+  using container::make_ipv4;
+  const container::Subnet inner[] = {{0, 8},
+                                     {make_ipv4(127, 0, 0, 0), 8},
+                                     {make_ipv4(169, 254, 0, 0), 16},
+                                     {make_ipv4(224, 0, 0, 0), 3},
+                                     state_.network.settings.range};
+  const auto has_it = [address](const container::Subnet& one) { return one.contains(address); };
+  return std::ranges::none_of(inner, has_it) &&
+         std::ranges::none_of(state_.network.networks, has_it,
+                              [](const auto& network) { return network.second.subnet; });
 }
 
 std::optional<container::Ipv4> Catalog::virtual_ip(const Service& service,
@@ -71,9 +111,10 @@ std::string Catalog::node_name(core::NodeId node) const {
   return row == nullptr ? "" : row->name;
 }
 
-void Catalog::warn(const container::ServiceKey& service, const std::string& text) {
-  warnings_.push_back(
-      {service.stack, fmt::format("service {}.{}: {}", service.stack, service.service, text)});
+void Catalog::warn(const container::ServiceKey& service, const std::string& text, bool is_error) {
+  warnings_.push_back({service.stack,
+                       fmt::format("service {}.{}: {}", service.stack, service.service, text),
+                       is_error});
 }
 
 std::optional<std::uint16_t> lowest_port(const container::ServiceSpec& spec,

@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "containers/model/network/backends.h"
@@ -22,6 +24,7 @@ struct Service {
 struct Warning {
   std::string stack;
   std::string text;
+  bool is_error = false;  // None of the service's labels apply.
 };
 
 /// The services of a cluster, and the warnings about their labels that have been found so far.
@@ -31,6 +34,11 @@ class Catalog {
   /// of `stack`. `state` and `spec` must outlive this object.
   Catalog(const container::State& state, std::string_view network, const std::string& stack = "",
           const container::StackSpec* spec = nullptr);
+
+  /// Selects the rules of the cluster's own proxy (proxy_labels.h). Backends on the `silent` nodes
+  /// then count only if their service has no others.
+  void use_for_proxy(std::set<core::NodeId> silent = {}) { proxy_silent_ = std::move(silent); }
+  bool is_for_proxy() const { return proxy_silent_.has_value(); }
 
   /// Ordered by stack and name.
   const std::vector<Service>& services() const { return services_; }
@@ -44,9 +52,17 @@ class Catalog {
   std::optional<container::Ipv4> virtual_ip(const Service& service,
                                             const std::string& network) const;
 
+  /// The backends of the service that has this name on one of `client`'s cluster networks, which
+  /// may be none. nullopt: no service has the name.
+  std::optional<std::vector<container::Ipv4>> resolve_name(const Service& client,
+                                                           const std::string& name) const;
+
+  /// Whether the address is a machine's, and neither a container's nor local to each host.
+  bool is_outside(container::Ipv4 address) const;
+
   std::string node_name(core::NodeId node) const;
 
-  void warn(const container::ServiceKey& service, const std::string& text);
+  void warn(const container::ServiceKey& service, const std::string& text, bool is_error = false);
   const std::vector<Warning>& warnings() const { return warnings_; }
 
  private:
@@ -56,6 +72,7 @@ class Catalog {
   std::vector<Service> services_;
   std::map<std::string, std::size_t> stacks_on_network_;
   std::vector<Warning> warnings_;
+  std::optional<std::set<core::NodeId>> proxy_silent_;
 };
 
 /// The lowest container port in `expose` and `ports` with the protocol "tcp" or "udp".

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "containers/model/network/network_settings.h"
 #include "containers/service/api/discovery/documents.h"
 #include "containers/service/api/discovery/label_text.h"
@@ -19,6 +21,22 @@ core::Result<void> check_discovery_network(const container::State& state,
                                 discovery::quoted_label(network)));
 }
 
+std::vector<discovery::Warning> proxy_warnings(const container::State& state,
+                                               const std::string& stack,
+                                               const container::StackSpec* spec) {
+  const auto has_domain = [](const auto& service) { return !service.second.domains.empty(); };
+  if (spec != nullptr && std::ranges::none_of(spec->services, has_domain)) return {};
+  discovery::Catalog catalog(state, "", stack, spec);
+  catalog.use_for_proxy();
+  discovery::traefik_document(catalog);
+  for (const discovery::Service& service : catalog.services()) {
+    if (spec == nullptr || state.https.settings.is_enabled || service.spec->domains.empty())
+      continue;
+    catalog.warn(service.key, "its domain is not served until you run `clouduler https enable`");
+  }
+  return catalog.warnings();
+}
+
 /// `stack` is empty for the warnings of all stacks.
 std::vector<std::string> collect_discovery_warnings(const container::State& state,
                                                     const std::string& stack,
@@ -29,8 +47,10 @@ std::vector<std::string> collect_discovery_warnings(const container::State& stat
   discovery::traefik_document(catalog);
   discovery::prometheus_document(catalog);
   std::vector<std::string> texts;
-  for (const discovery::Warning& warning : catalog.warnings()) {
-    if (stack.empty() || warning.stack == stack) texts.push_back(warning.text);
+  for (const auto& warnings : {catalog.warnings(), proxy_warnings(state, stack, spec)}) {
+    for (const discovery::Warning& warning : warnings) {
+      if (stack.empty() || warning.stack == stack) texts.push_back(warning.text);
+    }
   }
   if (texts.size() > kMaxDiscoveryWarnings) {
     const std::size_t more = texts.size() - kMaxDiscoveryWarnings;
@@ -62,6 +82,16 @@ std::vector<std::string> discovery_warnings(const container::State& state) {
 std::vector<std::string> discovery_warnings(const container::State& state, const std::string& stack,
                                             const container::StackSpec& spec) {
   return collect_discovery_warnings(state, stack, &spec);
+}
+
+core::Result<void> check_proxy_labels(const container::State& state, const std::string& stack,
+                                      const container::StackSpec& spec) {
+  for (const discovery::Warning& warning : proxy_warnings(state, stack, &spec)) {
+    if (warning.is_error && warning.stack == stack) {
+      return core::fail(core::Errc::invalid, warning.text);
+    }
+  }
+  return {};
 }
 
 }  // namespace drivers

@@ -30,4 +30,9 @@ std::vector<std::string> discovery_warnings(const container::State& state);
 std::vector<std::string> discovery_warnings(const container::State& state, const std::string& stack,
                                             const container::StackSpec& spec);
 
+/// Fails with `invalid` if a service of `spec` has a domain and a label that the cluster's proxy
+/// refuses, because the service would get no requests.
+core::Result<void> check_proxy_labels(const container::State& state, const std::string& stack,
+                                      const container::StackSpec& spec);
+
 }  // namespace drivers

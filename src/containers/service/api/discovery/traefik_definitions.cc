@@ -6,6 +6,7 @@
 
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/discovery/label_text.h"
+#include "containers/service/api/discovery/proxy_labels.h"
 #include "containers/service/api/discovery/traefik_labels.h"
 
 namespace drivers::discovery {
@@ -37,7 +38,10 @@ class DefinitionBuilder {
   std::vector<TraefikDefinition> build() {
     if (labels_.error.empty()) complete();
     const bool is_valid = labels_.error.empty();
-    if (!is_valid) warn("none of its Traefik labels apply, because " + labels_.error);
+    if (!is_valid) {
+      catalog_.warn(service_.key, "none of its Traefik labels apply, because " + labels_.error,
+                    true);
+    }
     std::vector<TraefikDefinition> definitions;
     for (const auto& protocol : labels_.config.items()) {
       if (!protocol.value().is_object()) continue;
@@ -232,7 +236,8 @@ class DefinitionBuilder {
 }  // namespace
 
 std::vector<TraefikDefinition> traefik_definitions(Catalog& catalog, const Service& service) {
-  TraefikLabels labels = read_traefik_labels(*service.spec);
+  TraefikLabels labels =
+      catalog.is_for_proxy() ? proxy_labels(catalog, service) : read_traefik_labels(*service.spec);
   if (!labels.is_enabled) return {};
   return DefinitionBuilder(catalog, service, std::move(labels)).build();
 }

@@ -7,6 +7,7 @@
 
 #include "containers/service/api/discovery/documents.h"
 #include "containers/service/api/discovery/label_text.h"
+#include "containers/service/api/discovery/proxy_labels.h"
 #include "containers/service/api/discovery/traefik_definitions.h"
 
 namespace drivers::discovery {
@@ -116,6 +117,8 @@ class TraefikDocument {
       entry.owner = valid.front()->source.stack;
       return;
     }
+    // The cluster's own proxy lets stacks share only middlewares, so other names do not matter.
+    if (catalog_.is_for_proxy() && name.kind != "middlewares") return;
     for (const TraefikDefinition* one : valid) {
       const std::string& other = valid[one == valid.front() ? 1 : 0]->source.stack;
       const std::string effect =
@@ -155,13 +158,13 @@ class TraefikDocument {
     const std::string text = reference.get<std::string>();
     const std::size_t at_sign = std::min(text.find('@'), text.size());
     const std::string provider = text.substr(at_sign);
-    if (!provider.empty() && provider != "@docker" && provider != "@swarm" && provider != "@http") {
-      return;
-    }
+    const bool is_foreign =
+        !provider.empty() && provider != "@docker" && provider != "@swarm" && provider != "@http";
+    if (is_foreign && !catalog_.is_for_proxy()) return;
     const std::size_t dot = std::min(text.find('.'), at_sign);
     const TraefikName name{from.name.protocol, kind, text.substr(0, dot)};
     bool exists = false;
-    if (const auto found = entries_.find(name); found != entries_.end()) {
+    if (const auto found = entries_.find(name); found != entries_.end() && !is_foreign) {
       const Entry& entry = found->second;
       std::string stack = from.source.stack;
       if (dot < at_sign) {
@@ -169,12 +172,25 @@ class TraefikDocument {
       } else if (!entry.by_stack.contains(stack)) {
         stack = entry.owner;
       }
+      if (catalog_.is_for_proxy() && name.kind == "services" && stack != from.source.stack)
+        stack = "";
       if (const auto target = entry.by_stack.find(stack); target != entry.by_stack.end()) {
         reference = final_name(name, stack);
         exists = !target->second.body.is_null();
       }
     }
     if (exists) return;
+    if (catalog_.is_for_proxy()) {
+      // Traefik would drop the router, and pass its requests to one that may lack the middleware.
+      reference = name.kind == "services" ? kEmptyService : kDenyMiddleware;
+      return catalog_.warn(
+          from.source,
+          fmt::format("{} refuses all requests, because it uses {}, which {}",
+                      describe_definition(from.name), quoted_label(text),
+                      name.kind == "services"
+                          ? "no service of this stack with a domain defines"
+                          : "no service with a domain defines, or several other stacks do"));
+    }
     catalog_.warn(
         from.source,
         fmt::format("{} does not work, because it uses {}, which is undefined, invalid or "
@@ -186,12 +202,14 @@ class TraefikDocument {
   void check_rule(const TraefikDefinition& router) {
     const ApiJson& body = router.body;
     const bool has_tls = body.value("tls", ApiJson()).is_object();
-    const ApiJson listed = body.value("entryPoints", ApiJson::array());
+    const char* scope = catalog_.is_for_proxy() ? "parentRefs" : "entryPoints";
+    const ApiJson listed = body.value(scope, ApiJson::array());
     auto& rivals = routers_by_rule_[{router.name.protocol, body.value("rule", ""),
-                                     body.value("priority", std::int64_t{0}), has_tls}];
+                                     body.value("priority", std::int64_t{0}), has_tls,
+                                     catalog_.is_for_proxy() ? router.source.stack : ""}];
     const auto competes = [&](const TraefikDefinition* rival) {
-      if (rival->source.stack == router.source.stack) return false;
-      const ApiJson others = rival->body.value("entryPoints", ApiJson::array());
+      if (rival->source.stack == router.source.stack && !catalog_.is_for_proxy()) return false;
+      const ApiJson others = rival->body.value(scope, ApiJson::array());
       return listed.empty() || others.empty() ||
              std::find_first_of(listed.begin(), listed.end(), others.begin(), others.end()) !=
                  listed.end();
@@ -210,7 +228,7 @@ class TraefikDocument {
     if (rivals.size() < kMaxRivals) rivals.push_back(&router);
   }
 
-  using RuleKey = std::tuple<std::string, std::string, std::int64_t, bool>;
+  using RuleKey = std::tuple<std::string, std::string, std::int64_t, bool, std::string>;
 
   Catalog& catalog_;
   std::map<TraefikName, Entry> entries_;

@@ -213,7 +213,7 @@ class LabelReader {
 
 }  // namespace
 
-TraefikLabels read_traefik_labels(const container::ServiceSpec& service) {
+TraefikLabels read_traefik_labels(const container::ServiceSpec& service, bool is_enabled) {
   TraefikLabels result;
   LabelReader reader(result);
   const container::Texts::value_type* enable = nullptr;
@@ -224,11 +224,10 @@ TraefikLabels read_traefik_labels(const container::ServiceSpec& service) {
       result.is_swarm_style = labels == &service.service_labels;
     }
   }
-  if (enable == nullptr) return result;
-  const auto is_enabled = parse_label_bool(enable->second);
-  result.is_enabled = is_enabled.value_or(true);
+  const auto wanted = enable == nullptr ? false : parse_label_bool(enable->second);
+  result.is_enabled = is_enabled || wanted.value_or(true);
   if (!result.is_enabled) return result;
-  if (!is_enabled) {
+  if (!wanted) {
     reader.fail(enable->first, "must be true or false, not " + quoted_label(enable->second));
   }
   for (const auto& [label, value] : service.labels) reader.add(label, value);

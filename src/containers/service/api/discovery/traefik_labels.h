@@ -29,6 +29,7 @@ struct TraefikLabels {
   std::vector<std::string> ignored;  // Labels that have no effect, also in Traefik's own providers.
 };
 
-TraefikLabels read_traefik_labels(const container::ServiceSpec& service);
+/// `is_enabled`: the labels count whatever `traefik.enable` is.
+TraefikLabels read_traefik_labels(const container::ServiceSpec& service, bool is_enabled = false);
 
 }  // namespace drivers::discovery

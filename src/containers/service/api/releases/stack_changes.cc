@@ -321,6 +321,32 @@ ports::Task<core::Result<container::StatePtr>> view_for_deploy(const ApiCall& ca
   co_return whole;
 }
 
+/// Released nodes ignore these fields if they have another type.
+void drop_mistyped_fields(ApiJson& body) {
+  if (body.value("dry_run", ApiJson()) != true) {
+    body.erase("resolve_images");
+    if (!core::read_request<api::Strings>(body.value("unbuilt", ApiJson()))) body.erase("unbuilt");
+  }
+  if (!body.contains("files")) return;
+  for (ApiJson& file : body["files"]) {
+    if (file.is_object() && file.value("executable", ApiJson()) != true) file.erase("executable");
+  }
+}
+
+/// If null counted as an omitted field here, the deploy would drop stored inputs or choices.
+core::Result<void> refuse_null_inputs(const ApiJson& body) {
+  for (const char* field :
+       {"keep_inputs", "variables", "files", "merged_by_default", "stopped_services", "replicas",
+        "cluster_network", "ingress_ports", "image_ids", "images"}) {
+    if (!body.contains(field) || !body[field].is_null()) continue;
+    return core::fail(core::Errc::invalid, fmt::format("'{}' must not be null", field),
+                      "set it or omit it");
+  }
+  return {};
+}
+
+}  // namespace
+
 DeployTask run_deploy(ApiCall& call, api::Deploy asked) {
   co_await await_registration(call);
   CO_TRY(const container::StatePtr base, co_await view_for_deploy(call, asked));
@@ -350,32 +376,6 @@ DeployTask run_deploy(ApiCall& call, api::Deploy asked) {
     if (!is_outdated || attempt == kMaxPlanAttempts) co_return response;
   }
 }
-
-/// Released nodes ignore these fields if they have another type.
-void drop_mistyped_fields(ApiJson& body) {
-  if (body.value("dry_run", ApiJson()) != true) {
-    body.erase("resolve_images");
-    if (!core::read_request<api::Strings>(body.value("unbuilt", ApiJson()))) body.erase("unbuilt");
-  }
-  if (!body.contains("files")) return;
-  for (ApiJson& file : body["files"]) {
-    if (file.is_object() && file.value("executable", ApiJson()) != true) file.erase("executable");
-  }
-}
-
-/// If null counted as an omitted field here, the deploy would drop stored inputs or choices.
-core::Result<void> refuse_null_inputs(const ApiJson& body) {
-  for (const char* field :
-       {"keep_inputs", "variables", "files", "merged_by_default", "stopped_services", "replicas",
-        "cluster_network", "ingress_ports", "image_ids", "images"}) {
-    if (!body.contains(field) || !body[field].is_null()) continue;
-    return core::fail(core::Errc::invalid, fmt::format("'{}' must not be null", field),
-                      "set it or omit it");
-  }
-  return {};
-}
-
-}  // namespace
 
 core::Result<DeployTask> deploy_stack(ApiCall& call) {
   TRY(ApiJson body, call.read_object());

@@ -11,6 +11,9 @@ namespace drivers {
 
 using RollbackResponse = std::variant<api::RollbackResult, api::RollbackPreview>;
 
+/// Deploys the stack that the request or the call's path names.
+ports::Task<core::Result<api::DeployResult>> run_deploy(ApiCall& call, api::Deploy asked);
+
 /// Reads an api::Deploy.
 core::Result<ports::Task<core::Result<api::DeployResult>>> deploy_stack(ApiCall& call);
 ports::Task<core::Result<api::ServiceScaled>> scale_service(ApiCall& call, api::Scale request);

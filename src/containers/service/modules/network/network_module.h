@@ -29,8 +29,10 @@ class NetworkModule final : public Module {
   /// The host_conflict_warnings() of a stack, which need not be deployed.
   ports::Task<container::Words> find_host_conflicts(std::string stack, container::StackSpec spec);
 
- private:
+  /// Asks all reachable nodes. `view` must outlive the task.
   ports::Task<PortsReports> ask_for_ports(const container::StatePtr& view, PortsRequest request);
+
+ private:
   ports::Task<core::Result<std::vector<container::ProbeResult>>> on_probe(
       NetworkProbeRequest request);
   ports::Task<void> run_probe();

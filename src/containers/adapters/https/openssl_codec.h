@@ -1,0 +1,14 @@
+#pragma once
+
+#include "containers/ports/https.h"
+
+namespace adapters {
+
+class OpensslCertificateCodec final : public ports::CertificateCodec {
+ public:
+  core::Result<container::Certificate> read(const std::string& pem) const override;
+  std::string make_account_key() const override;
+  core::Result<std::string> thumbprint(const std::string& account_key) const override;
+};
+
+}  // namespace adapters
