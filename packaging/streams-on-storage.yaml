@@ -47,6 +47,7 @@ services:
   stream:
     <<: *program
     command: [serve]
+    x-clouduler: {domain: "${STREAMS_DOMAIN:+${STREAMS_DOMAIN}:4437/https}"}
     user: "65534:65534"
     secrets:
       - postgres-password

@@ -39,6 +39,7 @@ core::Result<stream_stack::Options> streams_options(const Invocation& invocation
       .postgres_image = flags.text("postgres-image"),
       .wal = flags.text("wal"),
       .advertise = flags.list("advertise"),
+      .domain = flags.text("domain"),
       .backup_to = flags.text("backup-to"),
       .backup_every = flags.text("backup-every"),
       .backup_retention = flags.text("backup-retention")};
@@ -151,13 +152,14 @@ AdminTask prepare_streams(AdminCall& call, stream_stack::Options options,
   CO_TRY(const auto pool, co_await prepare_pool(call, options, cluster));
   CO_TRY(const auto bucket, co_await create_streams_bucket(call, options.name));
   CO_TRY(plan, update_streams_project(options, cluster, bucket, pool));
-  if (plan.lacks_ceph) {
+  if (plan.lacks_ceph || plan.lacks_domain) {
     co_return core::fail(
         core::Errc::conflict,
-        fmt::format("{0}/compose.yaml lacks the secret ceph-config, which --wal rados needs. Copy "
-                    "your edits to {0}/compose.yaml.new, rename that file to compose.yaml, and "
-                    "repeat this command",
-                    options.directory));
+        fmt::format("{0}/compose.yaml lacks {1} needs. Copy your edits to {0}/compose.yaml.new, "
+                    "rename that file to compose.yaml, and repeat this command",
+                    options.directory,
+                    plan.lacks_ceph ? "the secret ceph-config, which --wal rados"
+                                    : "the variable STREAMS_DOMAIN, which --domain"));
   }
   if (!plan.is_compose_old) co_return kDone;
   const std::string remedy = fmt::format(
@@ -188,12 +190,15 @@ Invocation streams_deploy_invocation(const Invocation& invocation,
 
 std::string streams_usage_text(const stream_stack::Options& options,
                                const stream_stack::Plan& plan) {
-  const std::string keep = fmt::format(
+  std::string keep = fmt::format(
       "The directory {0} has the stack's files and secrets. Keep it, and copy it to a safe "
       "place.\n",
       options.directory);
   if (plan.variables.at("STREAMS_REPLICAS") == "0") {
     return keep + "No stream node runs. To start them, repeat this command with --replicas 3.\n";
+  }
+  if (const std::string& domain = plan.variables.at("STREAMS_DOMAIN"); !domain.empty()) {
+    keep += fmt::format("Browsers use https://{}.\n", domain);
   }
   return fmt::format(
       "{0}Clients trust {1}/ca.pem, and use these addresses, which {1}/client.env also has:\n{2}"
@@ -239,6 +244,9 @@ CommandSpec deploy_streams_command() {
                {"advertise", "NODE=HOST", "",
                 "Host name or IPv4 address at which clients and other stream nodes reach a node "
                 "(default: the node's address)"})),
+           without_variable({"domain", "DOMAIN", "",
+                             "Domain at which the proxy of `https enable` serves the streams over "
+                             "HTTP/2, or none"}),
            {"backup-to", "URL", "",
             "Back up the streams regularly to s3://BUCKET/PREFIX or to an absolute path on the "
             "nodes; none ends the backups"},

@@ -146,9 +146,11 @@ core::Result<void> write_streams_directory(const std::string& directory,
       "{}\n# Keep this line: it stops `storage deploy-streams` in another directory from replacing "
       "the secrets.\n{}",
       streams_stack_file(), stack::project_marker(password_fingerprint(password)));
-  TRY_VOID(keep_or_create(
-      directory, plan.is_compose_old || plan.lacks_ceph ? "compose.yaml.new" : "compose.yaml",
-      compose, 0644));
+  TRY_VOID(keep_or_create(directory,
+                          plan.is_compose_old || plan.lacks_ceph || plan.lacks_domain
+                              ? "compose.yaml.new"
+                              : "compose.yaml",
+                          compose, 0644));
   return write_client_file(directory, plan);
 }
 

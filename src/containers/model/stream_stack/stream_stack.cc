@@ -7,6 +7,7 @@
 
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/number.h"
+#include "containers/model/spec/domain_route.h"
 
 namespace container::stream_stack {
 namespace {
@@ -260,6 +261,14 @@ core::Result<void> check_options(const Options& options) {
                                                  "address or a host name, and without a port",
                                                  entry));
   }
+  if (!options.domain.empty() && options.domain != "none") {
+    const auto route = parse_domain_route(options.domain);
+    if (!route || !is_host(options.domain)) {
+      return core::fail(Errc::invalid, fmt::format("--domain {}: {}", options.domain,
+                                                   route ? "must be a domain without a port"
+                                                         : route.error().context));
+    }
+  }
   return check_backup_options(options);
 }
 
@@ -311,6 +320,11 @@ core::Result<Plan> plan_project(const Options& options, const Cluster& cluster,
   TRY_VOID(plan_clients(options, project, plan));
   plan.variables["STREAMS_DRIVE"] = cluster.drive;
   plan_wal(options, project, plan);
+  const std::string domain =
+      options.domain.empty() ? stored(project, "STREAMS_DOMAIN") : options.domain;
+  plan.variables["STREAMS_DOMAIN"] = domain == "none" ? "" : domain;
+  plan.lacks_domain = !plan.variables["STREAMS_DOMAIN"].empty() && project.compose &&
+                      !project.compose->contains("STREAMS_DOMAIN");
   plan.variables["STREAMS_POSTGRES_IMAGE"] =
       options.postgres_image.empty() ? stored(project, "STREAMS_POSTGRES_IMAGE", "postgres:17")
                                      : options.postgres_image;

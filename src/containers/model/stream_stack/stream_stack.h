@@ -28,6 +28,7 @@ struct Options {
   std::string wal = {};  // `rados`, `s3` or `postgres`.
   std::optional<std::uint64_t> replicas = {};
   std::vector<std::string> advertise = {};  // NODE=HOST.
+  std::string domain = {};                  // For the cluster's HTTPS proxy, or `none`.
   std::string backup_to = {};               // An absolute path, an s3:// URL or `none`.
   std::string backup_every = {};
   std::string backup_retention = {};
@@ -80,6 +81,7 @@ struct Plan {
   bool builds_image = false;            // `variables` then lacks STREAMS_IMAGE.
   bool is_compose_old = false;          // compose.yaml lacks the services `monitor` and `backup`.
   bool lacks_ceph = false;              // compose.yaml lacks the secret for a WAL in RADOS.
+  bool lacks_domain = false;            // compose.yaml does not use the domain.
   bool needs_pool = false;              // The WAL is in RADOS.
   bool moves_to_pool = false;           // It was not there before.
   std::string backup_credentials = {};  // Empty: the file stays.
