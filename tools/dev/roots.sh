@@ -141,7 +141,7 @@ need_storage_root() {
   say "installing Ceph in $dir"
   rm -rf --one-file-system "$dir.making"
   cp -a "build/tools/roots/$1" "$dir.making"
-  install_in "$dir.making" curl git "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}"
+  install_in "$dir.making" curl git lego "${NETWORK_PACKAGES[@]}" "${CEPH_PACKAGES[@]}"
   mv "$dir.making" "$dir"
 }
 

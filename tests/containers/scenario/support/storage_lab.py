@@ -3,8 +3,10 @@
 CLOUDULER_STORAGE_BINARY names a program to run in place of the packaged one, for quick trials."""
 import concurrent.futures
 import contextlib
+import dataclasses
 import json
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -20,8 +22,12 @@ TIMEOUT_SEC = 420
 DISK_BYTES = 6 << 30
 TRIAL_BINARY = os.environ.get("CLOUDULER_STORAGE_BINARY")
 USE_PACKAGED_LIBRARIES = "echo /usr/lib/clouduler >/etc/ld.so.conf.d/clouduler.conf; ldconfig"
-INSTALL, CREATE, JOIN_B, JOIN_C, INIT_STORAGE, DATABASE, PULL_PLUG, PLUG_IN, STREAMS, BACK_UP = container_steps(
-    "docs/tutorials/three-machines.md")
+TUTORIAL = container_steps("docs/tutorials/three-machines.md")
+INSTALL, CREATE, INIT_STORAGE, ENABLE_HTTPS, DEPLOY, WRITE_NOTE, READ_SITE, PULL_PLUG, READ_SITE_AGAIN, PLUG_IN, STREAMS, BACK_UP = TUTORIAL
+# The application without its site, and with a published database.
+DATABASE = dataclasses.replace(DEPLOY, commands=re.sub(r"(?s)  web:.*?  db:\n", '  db:\n    ports: ["5432:5432"]\n', DEPLOY.commands)
+                               + WRITE_NOTE.commands)
+START_DAEMON = "systemctl enable --now clouduler-daemon; until curl -fs http://127.0.0.1:8420/ready; do sleep 0.2; done"
 # A host gets its own /dev, so it cannot see the machine's disks. The last lines do what a real system's boot does.
 BOOT = """
 mkdir /run/dev && mount -t tmpfs -o mode=755 dev /run/dev
@@ -156,24 +162,29 @@ class StorageLab:
             self.hosts[step.power_off].power_off()
         if step.power_on:
             self.hosts[step.power_on].power_on()
-        host = self.hosts[step.host]
         if step.is_repeated:
-            self.wait(step.expected, lambda: step.matches(host.sh(f"({step.commands}) 2>&1 || true")))
+            self.wait(step.expected, lambda: step.matches(self.run_commands(f"({step.commands}) 2>&1 || true")))
         else:
-            step.check(host.sh(step.commands, timeout=900, CLOUDULER_POSTGRES_IMAGE=POSTGRES_IMAGE))
+            step.check(self.run_commands(step.commands))
+
+    def run_commands(self, commands):
+        """Without a laptop, they run on a."""
+        return self.hosts["a"].sh(commands.replace("ssh root@a ", ""), timeout=900, CLOUDULER_POSTGRES_IMAGE=POSTGRES_IMAGE)
 
     def create_cluster(self):
-        self.follow(CREATE)
-        for step in JOIN_B, JOIN_C:
-            token = self.hosts["a"].sh(f"cat {step.host}.token")
-            self.hosts[step.host].sh(f'echo "$TOKEN" >{step.host}.token', TOKEN=token.strip())
-            self.follow(step)
+        """Uses no SSH, so that it works with earlier releases too."""
+        self.hosts["a"].sh(f"clouduler init --name a; {START_DAEMON}")
+        for name in "bc":
+            self.add_to_cluster(self.hosts[name])
+
+    def add_to_cluster(self, host):
+        host.sh(f'echo "$TOKEN" >token; clouduler join --name {host.name} --token-file token; {START_DAEMON}',
+                TOKEN=self.first.sh("clouduler node token --role voter").strip())
 
     def join(self, name):
         """Adds another host to the cluster."""
         host, = self.add_hosts([name])
-        host.sh(f'echo "$TOKEN" >{name}.token\n' + JOIN_B.commands.replace(" b", f" {name}"),
-                TOKEN=self.first.sh("clouduler node token --role voter").strip())
+        self.add_to_cluster(host)
         return host
 
     @property
@@ -219,7 +230,7 @@ class StorageLab:
 
 
 @contextlib.contextmanager
-def storage_lab(system, folder, nas=None, binary=None):
+def storage_lab(system, folder, nas=None, binary=None, kind=StorageLab):
     """Yields a StorageLab that has followed the tutorial up to the step before `storage init`, with `binary` if that is given."""
     root = ROOTS / f"{system}-ceph"
     assert root.is_dir(), "./dev test long storage makes the roots"
@@ -227,7 +238,7 @@ def storage_lab(system, folder, nas=None, binary=None):
     nas.mkdir(parents=True, exist_ok=True)
     folder.mkdir(exist_ok=True)
     with contextlib.closing(Network()) as network, mirror_proxy(network, root) as proxy:
-        lab = StorageLab(network, root, proxy, folder, nas)
+        lab = kind(network, root, proxy, folder, nas)
         try:
             for host in lab.add_hosts("abc"):
                 if binary:
