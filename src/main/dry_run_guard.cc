@@ -21,7 +21,7 @@ constexpr auto kExemptFromDryRun = std::to_array<std::string_view>({
     "volume backup-status", "drive ls", "storage status", "registry ls", "config ls",
     "config inspect", "secret ls", "secret inspect", "settings get", "backup status", "token ls",
     "consume", "status", "doctor", "fsck", "openapi", "completion", "notify ls",
-    "context ls", "context inspect",
+    "context ls", "context inspect", "https status",
     // A server and its helper processes must start in any environment.
     "serve", "daemon", "network-agent", "drive-worker", "git-worker", "guard", "stop-node",
     "dial-stdio", "setup-node",

@@ -35,7 +35,7 @@ NETWORK_PACKAGES=(iproute2 nftables wireguard-tools wireguard-go conntrack)
 SERVER_PACKAGES=(postgresql pgbouncer "${DOCKER_PACKAGES[@]}" "${NETWORK_PACKAGES[@]}" iptables procps
   busybox-static dnsmasq-base git python3)
 SCENARIO_PACKAGES=(curl zstd xz-utils nginx-light haproxy varnish caddy chromium systemd dbus kcat make
-  openssh-client openssl lego pebble prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli restic)
+  openssh-client openssl lego pebble sudo prometheus tcpdump iperf3 redis-tools python3-seccomp bindfs awscli restic)
 FIREWALL_PACKAGES=(ufw firewalld)
 RADOS_PACKAGES=(ceph-mon ceph-osd ceph-common)
 CEPH_PACKAGES=("${RADOS_PACKAGES[@]}" ceph-mgr ceph-mds ceph-fuse radosgw restic)

@@ -10,6 +10,13 @@ export interface AccessTokenList {
   tokens: AccessToken[]
 }
 
+export interface AddedCertificate {
+  name: string
+  domains: string[]
+  expires: string | null
+  warnings: string[]
+}
+
 export interface AddedVolumeRecord {
   name: string
   location: string
@@ -66,6 +73,18 @@ export interface Bind {
 }
 
 export type Change = "new" | "changed" | "none"
+
+export interface ChangedHttps {
+  enabled: boolean
+  email: string
+  acme_directory: string
+  acme_ca: string
+  image: string
+  trusted_proxies: string[]
+  check_domains: boolean
+  stack: string
+  warnings: string[]
+}
 
 export interface ChangedNode {
   name: string
@@ -179,6 +198,16 @@ export interface DistributedImage {
   id: string
   nodes: string[]
   ready: boolean
+}
+
+export interface Domain {
+  domain: string
+  services: string[]
+  check: "none" | "ok" | "wrong-dns" | "closed-port"
+  certificate: string | null
+  expires: string | null
+  next_order: string | null
+  failure: string | null
 }
 
 export interface Done {
@@ -312,6 +341,41 @@ export interface HoldingVolume {
 
 export interface HoldingVolumeList {
   volumes: HoldingVolume[]
+}
+
+export interface HttpsChange {
+  enabled?: boolean
+  email?: string
+  acme_directory?: string
+  acme_ca?: string
+  image?: string
+  trusted_proxies?: string[]
+  check_domains?: boolean
+}
+
+export interface HttpsSettings {
+  enabled: boolean
+  email: string
+  acme_directory: string
+  acme_ca: string
+  image: string
+  trusted_proxies: string[]
+  check_domains: boolean
+}
+
+export interface HttpsStatus {
+  enabled: boolean
+  email: string
+  acme_directory: string
+  acme_ca: string
+  image: string
+  trusted_proxies: string[]
+  check_domains: boolean
+  health_path: string
+  address_holder: string | null
+  domains: Domain[]
+  certificates: OwnCertificate[]
+  warnings: string[]
 }
 
 export interface ImageChunk {
@@ -537,6 +601,10 @@ export interface NewAccessToken {
   fields: Record<string, string>
 }
 
+export interface NewCertificate {
+  pem: string
+}
+
 export interface NewHeartbeat {
   url: string
   interval?: string
@@ -717,6 +785,12 @@ export interface OneOffStarted {
   id: string
   stack: string
   awaits_client: boolean
+}
+
+export interface OwnCertificate {
+  name: string
+  domains: string[]
+  expires: string | null
 }
 
 export interface PinnedInstance {

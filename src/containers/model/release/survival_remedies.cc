@@ -11,7 +11,7 @@
 namespace container {
 namespace {
 
-constexpr const char* kAddNode = "`clouduler node token` and `clouduler join`";
+constexpr const char* kAddNode = "`clouduler node add`";
 
 /// The default drive if it is replicated, and otherwise any such drive; empty: there is none.
 std::string best_drive(const State& state) {

@@ -81,6 +81,21 @@ def test_every_node_serves_each_domain_with_one_shared_certificate(sites):
     assert re.search(rf"{SHOP} +\S*shop.web\S* +ok +acme +\d{{4}}-", sites.cli("https", "status"))
 
 
+def test_a_node_without_a_default_route_serves_and_sees_an_ipv6_client(sites):
+    node = sites.nodes["c"]
+    node.host.run("ip", "route", "delete", "default")
+    for number, host in enumerate([node.host, sites.outside], 1):
+        host.run("sh", "-c", f"sysctl -q net.ipv6.conf.eth0.disable_ipv6=0; ip address add fd84::{number}/64 dev eth0 nodad")
+    curl = ["curl", "-fsS", "--cacert", sites.pebble.root, "--resolve", f"{SHOP}:443:[fd84::1]", f"https://{SHOP}"]
+    responses = [sites.outside.run(*curl).split() for _ in range(6)]
+    assert {seen for _, seen in responses} == {"fd84::2"}
+    assert len({container for container, _ in responses}) == 3
+    remote = next(one for one in sites.first.get("/v1/instances")["instances"] if one["id"].startswith("shop.web") and one["node"] != "c")
+    backend = sites.first.instance(remote["id"])["addresses"]["shop_default"]
+    assert node.host.run("sh", "-c", f"curl -sm2 http://{backend}:8080 || true") == "", "the proxy's route is not for other programs"
+    node.host.run("ip", "route", "add", "default", "via", f"{sites.network.prefix}.1")
+
+
 def test_a_taken_or_invalid_domain_and_the_proxys_ports_are_refused(sites):
     assert f"the domain {SHOP} belongs to service shop.web" in sites.up("thief", {"web": site(SHOP.title() + ".:80")}, status=2)
     assert "wildcards are not supported" in sites.up("thief", {"web": site(f"*.{ZONE}")}, status=2)
