@@ -6,6 +6,7 @@
 #include "base/cli/client/client_flags.h"
 #include "base/cli/client/client_loop.h"
 #include "containers/adapters/docker/docker_engine.h"
+#include "containers/adapters/https/local_proxy.h"
 #include "containers/adapters/network/linux_network.h"
 #include "containers/cli/commands.h"
 #include "containers/cli/daemon/config_file.h"
@@ -163,6 +164,9 @@ int clean_network(const Invocation& invocation) {
                     kFailed);
   }
   if (!removed) return complain(command, removed.error().context, kFailed);
+  if (const auto keys = adapters::LocalProxy::remove_from_host(); !keys) {
+    return complain(command, keys.error().context, kFailed);
+  }
   container::Words bridges;
   run_client([&](const ports::asio::any_io_executor& executor) {
     return remove_bridges(executor, *socket, bridges);

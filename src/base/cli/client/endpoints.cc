@@ -25,6 +25,9 @@ core::Result<HttpUrls> parse_api_urls(std::string_view text) {
   for (const auto part : std::views::split(text, ',')) {
     const std::string_view one(part);
     const bool is_ssh = core::equal_without_case(core::split_url(one).scheme, "ssh");
+    if (!one.contains("://") && one.contains('@')) {
+      return core::fail(core::Errc::invalid, "must be a URL, such as ssh://USER@HOST");
+    }
     TRY(HttpUrl url, is_ssh ? parse_ssh_address(one).transform(api_url_of) : parse_http_url(one));
     urls.push_back(std::move(url));
   }

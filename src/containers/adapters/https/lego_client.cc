@@ -1,6 +1,7 @@
 #include "containers/adapters/https/lego_client.h"
 
 #include <fmt/format.h>
+#include <re2/re2.h>
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -19,10 +20,12 @@ namespace {
 /// Leaves time to store the certificate before another order may begin.
 constexpr core::Time kLegoTimeout = core::from_ms(container::kOrderTimeoutMs * 3 / 4);
 
-/// Without the date and time, so that the same failure has the same text.
-std::string without_log_time(std::string line) {
-  const std::size_t text = line.find_first_not_of("0123456789/: \t");
-  return line.erase(0, std::min(text, line.size()));
+/// Removes the time, the domain and the challenge's token, so that the cause fits into a message.
+std::string brief_lego_error(std::string line) {
+  static const re2::RE2 kNoise(
+      R"(^[0-9/: \t]+|\[\S+\] acme: error: \d+ :: urn:ietf:params:acme:error:|\.well-known/acme-challenge/[\w-]+)");
+  re2::RE2::GlobalReplace(&line, kNoise, "");
+  return line;
 }
 
 }  // namespace
@@ -66,7 +69,7 @@ core::Result<std::string> LegoClient::run_lego(const ports::CertificateOrder& or
                    "--server=" + settings.acme_directory, "--domains=" + order.domain, "--http",
                    "--http.webroot=" + directory_, "run"},
                   options));
-  result.error_line = without_log_time(result.error_line);
+  result.error_line = brief_lego_error(result.error_line);
   if (!result.succeeded()) return std::unexpected(result.error());
   std::string pem;
   for (const char* ending : {"key", "crt"}) {

@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <string>
-#include <utility>
 
 #include "base/adapters/files/worker_pool.h"
 #include "containers/ports/https.h"
@@ -12,9 +11,6 @@ namespace adapters {
 /// Runs lego for each order. It keeps nothing: the CA finds the account by its key.
 class LegoClient final : public ports::AcmeClient {
  public:
-  /// `directory` has the keys during an order, so it should be in memory.
-  explicit LegoClient(std::string directory = "/run/clouduler-acme")
-      : directory_(std::move(directory)) {}
   ~LegoClient() override { is_ending_ = true; }
 
   ports::Task<core::Result<void>> check_installed() override;
@@ -25,7 +21,7 @@ class LegoClient final : public ports::AcmeClient {
  private:
   core::Result<std::string> run_lego(const ports::CertificateOrder& order) const;
 
-  const std::string directory_;
+  const std::string directory_ = "/run/clouduler-acme";  // In memory. It has keys during an order.
   std::atomic<bool> is_ending_ = false;
   WorkerPool threads_{2};  // One order and one probe. Last: it uses the other members.
 };

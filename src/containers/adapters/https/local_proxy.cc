@@ -22,14 +22,38 @@ bool is_challenge_token(std::string_view token) {
              token, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; });
 }
 
+std::string proxy_file_path() {
+  return std::string(container::kProxyDirectory) + "/" + kProxyFile;
+}
+
+bool provide_proxy_directory() {
+  return ::mkdir(container::kProxyDirectory, 0700) == 0 || errno == EEXIST;
+}
+
+core::Result<void> write_proxy_file(const std::string& document) {
+  if (!provide_proxy_directory()) return disk_failure("cannot create", container::kProxyDirectory);
+  // Each change of the file makes Traefik rebuild its routes.
+  const auto present = read_file(proxy_file_path());
+  if (present && *present == document) return {};
+  return replace_file(container::kProxyDirectory, kProxyFile, document, 0600);
+}
+
 }  // namespace
+
+LocalProxy::LocalProxy() {
+  (void)provide_proxy_directory();  // configure() reports a failure.
+}
+
+core::Result<void> LocalProxy::remove_from_host() {
+  return remove_file(proxy_file_path());
+}
 
 ports::Task<core::Result<void>> LocalProxy::configure(std::string document,
                                                       std::string thumbprint) {
   const std::scoped_lock lock(mutex_);
   thumbprint_ = std::move(thumbprint);
   return thread_.run([this, document = std::move(document)]() -> core::Result<void> {
-    TRY_VOID(write(document));
+    TRY_VOID(write_proxy_file(document));
     return listen();
   });
 }
@@ -37,24 +61,14 @@ ports::Task<core::Result<void>> LocalProxy::configure(std::string document,
 ports::Task<core::Result<void>> LocalProxy::clear() {
   return thread_.run([this] {
     server_.reset();
-    return remove_file(directory_ + "/" + kProxyFile);
+    return remove_from_host();
   });
-}
-
-core::Result<void> LocalProxy::write(const std::string& document) const {
-  if (::mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) {
-    return disk_failure("cannot create", directory_);
-  }
-  // Each change of the file makes Traefik rebuild its routes.
-  const auto present = read_file(directory_ + "/" + kProxyFile);
-  if (present && *present == document) return {};
-  return replace_file(directory_, kProxyFile, document, 0600);
 }
 
 core::Result<void> LocalProxy::listen() {
   if (server_) return {};
   auto server = std::make_unique<HttpServer>(1);
-  TRY_VOID(server->listen("127.0.0.1", port_, *this,
+  TRY_VOID(server->listen("127.0.0.1", container::kChallengePort, *this,
                           {.max_body = 0, .max_connections = kMaxChallengeConnections}));
   server_ = std::move(server);
   return {};

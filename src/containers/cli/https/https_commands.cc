@@ -85,6 +85,9 @@ std::string https_text(const Reply<api::HttpsStatus>& status) {
                 ? "ACME: off\n"
                 : fmt::format("ACME: {}, as {}\n", settings.acme_directory, settings.email);
     text += fmt::format("health URL: http://NODE{}\n", status.health_path);
+    if (!settings.trusted_proxies.empty()) {
+      text += fmt::format("trusted proxies: {}\n", fmt::join(settings.trusted_proxies, ", "));
+    }
   }
   if (status.address_holder) text += fmt::format("address: node {}\n", *status.address_holder);
   text = printable(text);
@@ -128,9 +131,10 @@ CommandSpec enable_https_command() {
       {"acme-ca", "FILE", "", "CA certificates that verify a private ACME server, or none"},
       {"proxy-image", "IMAGE", "",
        fmt::format("Image of Traefik (default: {})", container::HttpsSettings().image)},
-      repeatable({"trusted-proxy", "RANGE", "",
-                  "Address or range of a load balancer whose X-Forwarded headers and PROXY "
-                  "protocol are trusted, or none"}),
+      {"trusted-proxy", "RANGES", "",
+       "Addresses or ranges of load balancers whose X-Forwarded headers and PROXY protocol are "
+       "trusted, separated by commas, or none",
+       true},
       {"domain-checks", "on|off", "",
        "Whether the leader checks the DNS and the ports of each domain (default: on)"}};
   flags.append_range(release_flags());

@@ -1,7 +1,5 @@
 #include "containers/model/https/address_plan.h"
 
-#include <algorithm>
-
 #include "containers/model/https/proxy_stack.h"
 #include "containers/model/network/node_health.h"
 
@@ -9,13 +7,8 @@ namespace container {
 namespace {
 
 bool can_hold_address(const State& state, const NetworkHealth& health, core::NodeId id) {
-  if (health.is_doubtful(id) || state.nodes.at(id).availability == Availability::drained) {
-    return false;
-  }
-  return !state.https.settings.is_enabled ||
-         std::ranges::any_of(stack_instances(state, kProxyStack), [id](const auto& proxy) {
-           return proxy.second.node == id && proxy.second.seen.state == RunState::running;
-         });
+  return !health.is_doubtful(id) && state.nodes.at(id).availability != Availability::drained &&
+         serves_https_if_on(state, id);
 }
 
 }  // namespace

@@ -90,9 +90,11 @@ cluster::Problems https_problems(const State& state, const Certificates& certifi
         fmt::format("HTTPS is off, so domains such as {} are not served", users.begin()->first));
     return found;
   }
-  if (!has_proxy_stack(state) || state.stacks.at(kProxyStack).is_stopped) {
+  if (!has_proxy_stack(state) || state.stacks.at(kProxyStack).is_stopped ||
+      state.stacks.at(kProxyStack).source != proxy_compose(state.https.settings)) {
     add(found, problem::kHttpsProxy, "",
-        fmt::format("HTTPS is on, but its stack {} is stopped, removed or replaced", kProxyStack))
+        fmt::format("HTTPS is on, but its stack {} is stopped, or differs from the settings",
+                    kProxyStack))
         .remedy = "start that stack, or run `clouduler https enable`";
   }
   add_domain_problems(state, users, certificates, now_ms, found);

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "containers/model/state/state.h"
 
 namespace container {
@@ -64,6 +66,21 @@ std::string proxy_compose(const HttpsSettings& settings) {
 bool has_proxy_stack(const State& state) {
   const auto row = state.stacks.find(kProxyStack);
   return row != state.stacks.end() && row->second.source.starts_with(kProxyMarker);
+}
+
+bool serves_https_if_on(const State& state, core::NodeId node) {
+  return !state.https.settings.is_enabled ||
+         std::ranges::any_of(stack_instances(state, kProxyStack), [node](const auto& proxy) {
+           return proxy.second.node == node && proxy.second.seen.state == RunState::running;
+         });
+}
+
+core::Result<void> check_not_proxy(const State& state, const std::string& stack) {
+  if (stack != kProxyStack || !state.https.settings.is_enabled) return {};
+  return core::fail(core::Errc::conflict,
+                    fmt::format("stack {} is the cluster's HTTPS proxy", stack),
+                    "change it with `clouduler https enable`, or remove it with `clouduler https "
+                    "disable`");
 }
 
 }  // namespace container

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/core/result.h"
 #include "containers/model/https/https_state.h"
 
 // The proxy is an ordinary stack with a Traefik on each node's own network.
@@ -33,5 +34,11 @@ std::string proxy_compose(const HttpsSettings& settings);
 
 /// Whether the stack named kProxyStack exists, and is the proxy and not a user's stack.
 bool has_proxy_stack(const State& state);
+
+/// Whether HTTPS is off, or the node's proxy is running.
+bool serves_https_if_on(const State& state, core::NodeId node);
+
+/// conflict: the stack is the proxy, which only the settings of HTTPS may change or remove.
+core::Result<void> check_not_proxy(const State& state, const std::string& stack);
 
 }  // namespace container

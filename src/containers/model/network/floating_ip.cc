@@ -6,26 +6,30 @@
 #include <chrono>
 
 #include "base/core/encoding/duration.h"
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/network/node_health.h"
 #include "containers/model/quorum/timing.h"
 
 namespace container {
 namespace {
 
-/// The lowest-numbered node that can take the floating IP now; 0: none.
+/// The lowest-numbered node that can take the floating IP now, if possible one with a running HTTPS
+/// proxy; 0: none.
 core::NodeId find_next_holder(const State& state, const NetworkHealth& health,
                               const Contacts& contacts, core::Time now) {
   const Ipv4 address = state.network.settings.floating_ip;
+  core::NodeId without_proxy{};
   for (const auto& [id, node] : state.nodes) {
     const auto heard = contacts.heard.find(id);
     const bool responds = heard != contacts.heard.end() && now - heard->second <= kRecent;
     if (address != 0 && responds && node.is_reachable &&
         node.availability == Availability::active && health.problem(id).empty() &&
         is_on_link(node, address)) {
-      return id;
+      if (serves_https_if_on(state, id)) return id;
+      if (without_proxy == core::NodeId{}) without_proxy = id;
     }
   }
-  return {};
+  return without_proxy;
 }
 
 }  // namespace
@@ -63,7 +67,8 @@ std::optional<Command> plan_floating_ip(const State& state, const Contacts& cont
   const bool should_leave =
       is_member && next != core::NodeId{} &&
       (holder->second.availability == Availability::drained ||
-       !health.problem(row.holder).empty() || !is_on_link(holder->second, address));
+       !health.problem(row.holder).empty() || !is_on_link(holder->second, address) ||
+       (serves_https_if_on(state, next) && !serves_https_if_on(state, row.holder)));
   if (!must_leave && !should_leave) return std::nullopt;
   return WithdrawFloatingIp{.lead = state.lead.index, .seen = row.version};
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "containers/model/apply/apply.h"
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/placement/runs.h"
 #include "containers/model/schedule/explain.h"
 #include "containers/model/schedule/schedule.h"
@@ -35,7 +36,7 @@ DrainForecast forecast_drain(const State& state, core::NodeId node) {
   std::vector<InstanceKey> affected;
   for (auto& [key, row] : after.instances) {
     if (row.last != node || is_completed(row) || is_stopped(state, key, row)) continue;
-    affected.push_back(key);
+    if (key.stack != kProxyStack || !has_proxy_stack(state)) affected.push_back(key);
     withdraw(after, key, row);
   }
   schedule_until_settled(after);

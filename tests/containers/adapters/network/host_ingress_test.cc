@@ -38,6 +38,10 @@ TEST(RoutingRulesTest, TheRuleForRequestsStaysAheadOfAVpnsRules) {
       "40000:\tfrom all fwmark 0x8000000/0x8000000 lookup 8422\n";
   EXPECT_EQ(plan_routing_rules(usual + own, true), "");
   EXPECT_EQ(plan_routing_rules(usual, false), "");
+  const std::string proxy = "40001:\tfrom all iif lo lookup 8422\n";
+  EXPECT_EQ(plan_routing_rules(usual + own + proxy, true, true), "");
+  EXPECT_EQ(plan_routing_rules(usual + own + proxy, true),
+            "rule delete priority 40001 iif lo lookup 8422\n");
   EXPECT_EQ(
       plan_routing_rules(usual + own + "32764:\tnot from all fwmark 0xca6c lookup 51820\n", true),
       "rule add priority 32763 fwmark 0x4000000/0x4000000 lookup 8422 protocol kernel\n"

@@ -5,6 +5,7 @@
 
 #include <chrono>
 
+#include "containers/model/https/proxy_stack.h"
 #include "tests/containers/model/network/network_world.h"
 
 namespace container {
@@ -95,6 +96,17 @@ TEST_F(FloatingIpTest, BeforeAnUpgradeIsFinalizedOnlyTheFirstHolderProbes) {
 TEST_F(FloatingIpTest, ASilentHolderIsWithdrawnAfterItsFenceTimeout) {
   EXPECT_EQ(plan(15s), std::nullopt);
   EXPECT_EQ(plan(15s + 1us), withdrawal());
+}
+
+TEST_F(FloatingIpTest, WithHttpsTheAddressMovesOnlyToANodeWhoseProxyRuns) {
+  world_.apply(SetHttps{{.is_enabled = true}, world_.state().https.version, 0});
+  world_.deploy(kProxyStack, tests::stack({tests::service(kProxyService)}));
+  EXPECT_EQ(plan(), std::nullopt);
+  world_.start("clouduler-https.proxy.1", 3);
+  ASSERT_EQ(plan(), withdrawal());
+  world_.apply(withdrawal());
+  world_.apply(release(2));
+  EXPECT_EQ(plan(), grant(3));
 }
 
 // Q57.

@@ -106,6 +106,22 @@ TEST_F(StreamStackTest, AnEarlierStackNeedsTheSecretAndTheFormatLevelForRados) {
   EXPECT_TRUE(plan().lacks_ceph);
 }
 
+TEST_F(StreamStackTest, TheDomainStaysUntilItIsRemovedAndNeedsItsVariableInTheComposeFile) {
+  deploy();
+  EXPECT_FALSE(plan().lacks_domain);
+  project().variables["STREAMS_DOMAIN"] = "streams.example.com";
+  EXPECT_TRUE(plan().lacks_domain);
+  *project().compose += "# ${STREAMS_DOMAIN}\n";
+  EXPECT_FALSE(plan().lacks_domain);
+  EXPECT_EQ(plan().variables.at("STREAMS_DOMAIN"), "streams.example.com");
+  options().domain = "none";
+  EXPECT_EQ(plan().variables.at("STREAMS_DOMAIN"), "");
+  for (const char* invalid : {"streams", "a.test:443", "https://a.test"}) {
+    options().domain = invalid;
+    EXPECT_FALSE(check_options(options())) << invalid;
+  }
+}
+
 TEST_F(StreamStackTest, TheWalAndItsIntervalChangeOnlyWithTheFlag) {
   EXPECT_FALSE(plan().variables.contains("STREAMS_WAL"));
   options().wal = "postgres";

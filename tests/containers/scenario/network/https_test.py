@@ -60,7 +60,7 @@ def test_turning_https_on_is_refused_while_a_port_is_taken_and_changes_nothing(c
     cluster.cli("stack", "rm", "old", "--wait")
     assert cluster.first.get("/v1/stacks")["stacks"] == []
     assert "8423" not in b.host.run("ss", "-ltn")
-    assert "clouduler-https" not in b.host.run("ls", "/run")
+    assert b.host.run("ls", "/run/clouduler-https") == ""
 
 
 def test_every_node_serves_each_domain_with_one_shared_certificate(sites):
@@ -101,6 +101,8 @@ def test_a_taken_or_invalid_domain_and_the_proxys_ports_are_refused(sites):
     assert "wildcards are not supported" in sites.up("thief", {"web": site(f"*.{ZONE}")}, status=2)
     assert "which the cluster's HTTPS proxy has" in sites.up("thief", {"web": site([], ports=["443:8080"])}, status=2)
     assert "must be on a cluster network" in sites.up("thief", {"web": site(f"host.{ZONE}", network_mode="host")}, status=2)
+    for command in "rm", "rollback":
+        assert "is the cluster's HTTPS proxy" in sites.cli("stack", command, "clouduler-https", status=1)
 
 
 def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
@@ -113,6 +115,7 @@ def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
         router + "yes.rule": "Path(`/yes`)", router + "yes.middlewares": "yes", middleware + "yes.forwardauth.address": "http://auth:8080/allow",
         router + "no.rule": "Path(`/no`)", router + "no.middlewares": "no", middleware + "no.forwardauth.address": "http://auth:8080/deny",
         router + "typo.rule": "Path(`/typo`)", router + "typo.middlewares": "logn",
+        router + "broken.rule": "Path(`/broken`)", router + "broken.middlewares": "lan", middleware + "lan.ipallowlist.sourcerange": "office",
         router + "claim.rule": f"Host(`{SHOP}`)", router + "claim.priority": "9999999",
         router + "borrow.rule": "Path(`/borrow`)", router + "borrow.service": "shop:web:8080:http",
         router + "api.rule": "PathPrefix(`/api`)", router + "api.service": "api@internal"}
@@ -120,8 +123,8 @@ def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
     assert "router 'claim' gets no requests" in warnings and "because it uses 'logn'" in warnings
     assert sites.browser.wait(address, tools).endswith(" {{{env}}")
     assert sites.browser.wait(address, admin) == "admin"
-    statuses = {path: sites.browser.get(address, tools, f"/{path}")[0] for path in ("private", "yes", "no", "typo", "borrow", "api/rawdata")}
-    assert statuses == {"private": 401, "yes": 200, "no": 401, "typo": 403, "borrow": 503, "api/rawdata": 503}
+    statuses = {path: sites.browser.get(address, tools, f"/{path}")[0] for path in ("private", "yes", "no", "typo", "broken", "borrow", "api/rawdata")}
+    assert statuses == {"private": 401, "yes": 200, "no": 401, "typo": 403, "broken": 503, "borrow": 503, "api/rawdata": 503}
     assert sites.browser.get(address, tools, "/private", {"Authorization": "Basic " + base64.b64encode(b"ann:secret").decode()})[0] == 200
     assert "shop" in sites.browser.get(address, SHOP)[1]
 
@@ -129,6 +132,7 @@ def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
     for label, value in [("traefik.http.services.s.loadbalancer.server.url", "http://127.0.0.1:8420"),
                          ("traefik.http.services.s.loadbalancer.server.url", f"http://{backend}:8080"),
                          (middleware + "m.forwardauth.address", "http://localhost:8420"),
+                         (router + "r.rule", "PathPrefx(`/private`)"),
                          (middleware + "m.basicauth.usersfile", "/config/routes.yaml")]:
         assert f"label '{label}'" in sites.up("tools", {"web": site(tools, labels={label: value})}, status=2)
 

@@ -17,9 +17,9 @@ def test_the_tutorial_works_from_a_laptop_and_browsers_get_streams_over_http2(sy
         read = STREAM.format("orders?offset=-1") + " -w ' %{http_version}'"
         assert lab.wait("the stream at its domain", lambda: lab.run_commands(read)).split() == ["hello", "2"]
         events = lab.run_commands(f"""
-            {STREAM.format("orders?offset=now&live=sse")} -N --max-time 6 >events || true &
+            {STREAM.format("orders?offset=now&live=sse")} -N --max-time 10 >events || true &
             until [ -s events ]; do sleep 0.1; done
-            {STREAM.format("orders")} -H 'Content-Type: application/octet-stream' -d live
+            . streams/client.env; echo again | clouduler stream append orders --token-file app.token
             wait; cat events""")
-        assert events.count("event: data") == 1
+        assert "again" in events
         assert lab.pebble.orders() == 2

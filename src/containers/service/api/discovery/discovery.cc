@@ -7,6 +7,7 @@
 #include "containers/model/network/network_settings.h"
 #include "containers/service/api/discovery/documents.h"
 #include "containers/service/api/discovery/label_text.h"
+#include "containers/service/api/discovery/traefik_labels.h"
 
 namespace drivers {
 namespace {
@@ -24,15 +25,23 @@ core::Result<void> check_discovery_network(const container::State& state,
 std::vector<discovery::Warning> proxy_warnings(const container::State& state,
                                                const std::string& stack,
                                                const container::StackSpec* spec) {
+  const bool is_on = state.https.settings.is_enabled;
   const auto has_domain = [](const auto& service) { return !service.second.domains.empty(); };
-  if (spec != nullptr && std::ranges::none_of(spec->services, has_domain)) return {};
+  const bool has_routes = spec == nullptr || std::ranges::any_of(spec->services, has_domain);
+  if (!has_routes && !is_on) return {};
   discovery::Catalog catalog(state, "", stack, spec);
   catalog.use_for_proxy();
-  discovery::traefik_document(catalog);
+  if (has_routes) discovery::traefik_document(catalog);
   for (const discovery::Service& service : catalog.services()) {
-    if (spec == nullptr || state.https.settings.is_enabled || service.spec->domains.empty())
-      continue;
-    catalog.warn(service.key, "its domain is not served until you run `clouduler https enable`");
+    if (service.key.stack != stack) continue;
+    if (!is_on && !service.spec->domains.empty()) {
+      catalog.warn(service.key, "its domain is not served until you run `clouduler https enable`");
+    } else if (is_on && service.spec->domains.empty() &&
+               discovery::read_traefik_labels(*service.spec).is_enabled) {
+      catalog.warn(service.key,
+                   "the cluster's proxy ignores its Traefik labels, because it has no domain; add "
+                   "`x-clouduler: {domain: DOMAIN:PORT}`, unless they are for another Traefik");
+    }
   }
   return catalog.warnings();
 }
@@ -49,7 +58,8 @@ std::vector<std::string> collect_discovery_warnings(const container::State& stat
   std::vector<std::string> texts;
   for (const auto& warnings : {catalog.warnings(), proxy_warnings(state, stack, spec)}) {
     for (const discovery::Warning& warning : warnings) {
-      if (stack.empty() || warning.stack == stack) texts.push_back(warning.text);
+      const bool is_repeat = !texts.empty() && texts.back() == warning.text;
+      if ((stack.empty() || warning.stack == stack) && !is_repeat) texts.push_back(warning.text);
     }
   }
   if (texts.size() > kMaxDiscoveryWarnings) {

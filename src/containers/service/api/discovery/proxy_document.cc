@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -44,7 +45,28 @@ void add_own_definitions(ApiJson& http) {
             "ping@internal");
 }
 
+/// Traefik drops a router if it cannot build one of its middlewares, and another router would then
+/// serve those requests without, say, the password. A twin directly below each one refuses them.
+void add_refusing_twins(ApiJson& routers) {
+  constexpr std::int64_t kMaxPriority = std::int64_t{1} << 60;
+  ApiJson twins = ApiJson::object();
+  for (const auto& entry : routers.items()) {
+    ApiJson& router = entry.value();
+    std::int64_t priority = router.value("priority", std::int64_t{0});
+    if (priority == 0) priority = std::ssize(router.value("rule", ""));  // As in Traefik.
+    priority = 2 * std::clamp(priority, -kMaxPriority, kMaxPriority);
+    router["priority"] = priority;
+    if (!router.contains("middlewares")) continue;
+    twins["twin." + entry.key() + ".closed"] = {{"rule", router.at("rule")},
+                                                {"parentRefs", router.at("parentRefs")},
+                                                {"priority", priority - 1},
+                                                {"service", discovery::kEmptyService}};
+  }
+  routers.update(twins);
+}
+
 void add_domain_routers(const container::DomainUsers& domains, ApiJson& routers) {
+  add_refusing_twins(routers);
   std::set<std::string> parents;
   for (ApiJson& router : routers) {
     router["middlewares"].push_back(kRetryMiddleware);

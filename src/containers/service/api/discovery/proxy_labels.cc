@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/core/url.h"
 #include "containers/service/api/discovery/label_text.h"
+#include "containers/service/api/discovery/traefik_rule.h"
 
 namespace drivers::discovery {
 namespace {
@@ -61,6 +63,13 @@ class ProxyLabels {
             route.scheme};
   }
 
+  void warn_of_guessed_port(const container::DomainRoute& route) {
+    if (route.port != 0 || lowest_port(*service_.spec, "tcp")) return;
+    catalog_.warn(service_.key,
+                  fmt::format("its port is unknown, so the proxy uses port {}; write {}:PORT",
+                              target_of(route).first, route.domain));
+  }
+
   /// The routers of the labels as children of a domain's router, or else one for all requests.
   ApiJson child_routers(const ApiJson& routers) {
     // The proxy redirects plain HTTP itself, and such a router would compete with the real one.
@@ -74,21 +83,38 @@ class ProxyLabels {
       }
       ApiJson& child = children[name] = router;
       for (const char* option : {"entryPoints", "tls", "observability"}) child.erase(option);
-      check_host_rule(name, child.value("rule", ""));
     }
     if (children.empty()) children[own_name()] = ApiJson::object();
-    for (ApiJson& child : children) {
-      if (!child.value("rule", "").empty()) continue;
-      child["rule"] = "PathPrefix(`/`)";
-      if (!child.contains("priority")) child["priority"] = 1;
-    }
+    std::set<std::string> unmatched;
+    for (const auto& route : service_.spec->domains) unmatched.insert(route.domain);
+    for (const auto& child : children.items()) settle_rule(child.key(), child.value(), unmatched);
+    if (unmatched.empty() || !labels_.error.empty()) return children;
+    catalog_.warn(service_.key,
+                  fmt::format("it gets no requests for {}, which none of its routers for HTTPS "
+                              "matches; add the domain to a rule, or remove the rules' Host",
+                              *unmatched.begin()));
     return children;
   }
 
-  void check_host_rule(const std::string& name, const std::string& rule) {
-    const std::string lower = lower_case(rule);
-    const auto is_named = [&lower](const auto& route) { return lower.contains(route.domain); };
-    if (!lower.contains("host(") || std::ranges::any_of(service_.spec->domains, is_named)) return;
+  /// Traefik would drop a router with an invalid rule, and pass its requests to another.
+  void settle_rule(const std::string& name, ApiJson& router, std::set<std::string>& unmatched) {
+    if (router.value("ruleSyntax", "v3") != "v3" && router["ruleSyntax"] != "default") {
+      return fail("routers", name, "rulesyntax", "must be v3; rewrite the rule for Traefik 3");
+    }
+    const bool has_rule = !router.value("rule", "").empty();
+    if (!has_rule) router["rule"] = "PathPrefix(`/`)";
+    const auto rule = read_traefik_rule(router.value("rule", ""));
+    if (!rule) return fail("routers", name, "rule", "is invalid: " + rule.error().context);
+    // By its length, a rule for a whole domain could otherwise win over one for a path.
+    if (router.value("priority", std::int64_t{0}) == 0 && (!has_rule || rule->has_only_hosts)) {
+      router["priority"] = has_rule ? 2 : 1;
+    }
+    const auto matches = [&rule](const std::string& domain) {
+      return rule->hosts.empty() || rule->hosts.contains(domain);
+    };
+    std::erase_if(unmatched, matches);
+    if (std::ranges::any_of(service_.spec->domains, matches, &container::DomainRoute::domain))
+      return;
     catalog_.warn(service_.key,
                   fmt::format("Traefik router {} gets no requests, because its rule names none of "
                               "the service's domains; add the domain to x-clouduler.domain",
@@ -104,12 +130,13 @@ class ProxyLabels {
 
   /// Each router exists once for each port that the service's domains lead to.
   void add_routers(ApiJson& http) {
+    const bool has_services = http.contains("services");
     std::map<Target, ApiJson> parents;
     for (const auto& route : service_.spec->domains) {
       parents[target_of(route)].push_back(domain_router(route.domain));
+      if (!has_services) warn_of_guessed_port(route);
     }
     const ApiJson children = child_routers(http.value("routers", ApiJson::object()));
-    const bool has_services = http.contains("services");
     http["routers"] = ApiJson::object();
     for (const auto& [target, domains] : parents) {
       const std::string suffix = fmt::format(":{}:{}", target.first, target.second);
@@ -145,7 +172,10 @@ class ProxyLabels {
       }
     } else {
       const auto [port, scheme] = target_of(service_.spec->domains.front());
-      if (server.value("port", "").empty()) server["port"] = std::to_string(port);
+      if (server.value("port", "").empty()) {
+        warn_of_guessed_port(service_.spec->domains.front());
+        server["port"] = std::to_string(port);
+      }
       if (server.value("scheme", "").empty()) server["scheme"] = scheme;
       // No certificate names a container's address, and the cluster network authenticates it.
       if (server["scheme"] == "https") balancer["serversTransport"] = kUnverifiedTransport;

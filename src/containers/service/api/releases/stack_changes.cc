@@ -10,6 +10,7 @@
 
 #include "base/core/encoding/duration.h"
 #include "containers/model/apply/check_stack.h"
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/placement/homes.h"
 #include "containers/model/release/deploy_forecast.h"
 #include "containers/model/release/scale.h"
@@ -345,6 +346,11 @@ core::Result<void> refuse_null_inputs(const ApiJson& body) {
   return {};
 }
 
+DeployTask deploy_for_user(ApiCall& call, api::Deploy asked) {
+  CO_TRY_VOID(check_not_proxy(*call.service.view(), asked.name.value_or(call.name)));
+  co_return co_await run_deploy(call, std::move(asked));
+}
+
 }  // namespace
 
 DeployTask run_deploy(ApiCall& call, api::Deploy asked) {
@@ -382,7 +388,7 @@ core::Result<DeployTask> deploy_stack(ApiCall& call) {
   TRY_VOID(refuse_null_inputs(body));
   drop_mistyped_fields(body);
   TRY(api::Deploy asked, core::read_request<api::Deploy>(body));
-  return run_deploy(call, std::move(asked));
+  return deploy_for_user(call, std::move(asked));
 }
 
 ports::Task<core::Result<api::ServiceScaled>> scale_service(ApiCall& call, api::Scale request) {
@@ -415,6 +421,7 @@ ports::Task<core::Result<RollbackResponse>> roll_back_stack(ApiCall& call, api::
                           .choices = request.choices};
   const container::StatePtr view = call.service.view();
   CO_TRY_VOID(view->cluster.require(container::feature::kOperations.named("a rollback")));
+  CO_TRY_VOID(check_not_proxy(*view, call.name));
   std::optional<core::Index> version;
   if (request.version) version = core::Index{*request.version};
   DeployRequest draft;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "containers/model/apply/check_stack.h"
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/release/scale.h"
 #include "containers/model/release/versions.h"
 #include "containers/model/volumes/volume_placement.h"
@@ -82,6 +83,7 @@ core::Result<ServiceAddress> read_service_id(const std::string& id) {
 
 ports::Task<core::Result<api::StackRemoved>> remove_stack(ApiCall& call) {
   if (!call.service.view()->stacks.contains(call.name)) co_return no_such("stack", call.name);
+  CO_TRY_VOID(check_not_proxy(*call.service.view(), call.name));
   const container::RemoveStack command{.name = call.name, .at_ms = call.timers.wall_now()};
   CO_TRY_VOID(co_await call.propose(command, "stack " + call.name));
   const container::StatePtr view = call.service.view();

@@ -170,7 +170,11 @@ ports::Task<core::Result<api::AddedCertificate>> add_certificate(ApiCall& call,
 ports::Task<core::Result<api::Removed>> remove_certificate(ApiCall& call) {
   const container::FileKey file{true, std::string(kOwnCertificatePrefix) + call.name};
   const container::StatePtr view = call.service.view();
-  if (!view->files.contains(file)) co_return no_such("certificate", call.name);
+  if (!view->files.contains(file)) {
+    co_return core::fail(Errc::not_found,
+                         fmt::format("certificate '{:.80}' does not exist", call.name),
+                         "see `clouduler https status`");
+  }
   if (const auto users = users_of(*view, file); !users.empty()) {
     co_return core::fail(Errc::conflict,
                          fmt::format("service {} mounts the secret {}", users.front(), file.name));

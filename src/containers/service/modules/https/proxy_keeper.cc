@@ -92,11 +92,12 @@ Task<void> ProxyKeeper::configure(std::set<core::NodeId> silent) {
   }
   const Snapshot now = co_await read();
   Pass pass = co_await ports::run_on(worker_, plan_pass(now, std::move(silent), now_ms));
-  auto changing = now.view->https.settings.is_enabled
+  const core::NodeId self = context_.service.status().self;
+  auto changing = now.view->https.settings.is_enabled && now.view->nodes.contains(self)
                       ? host_.configure(std::move(pass.document), now.store->thumbprint)
                       : host_.clear();
   if (const auto changed = co_await std::move(changing); !changed) {
-    const std::string node = node_name(*now.view, context_.service.status().self);
+    const std::string node = node_name(*now.view, self);
     add(pass.problems, container::problem::kHttpsProxy, node,
         fmt::format("node {} cannot configure its proxy: {}", node, changed.error().context));
   }

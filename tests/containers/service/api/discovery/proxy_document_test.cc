@@ -45,7 +45,7 @@ TEST_F(ProxyDocumentTest, OnlyAServiceWithADomainIsRouted) {
   add("other", "web", {{"traefik.enable", "true"}, {kRouter + "other.rule", "Host(`other.test`)"}});
   EXPECT_THAT(http().dump(), Not(HasSubstr("other")));
   EXPECT_EQ(http()["routers"]["shop:web"].dump(),
-            R"j({"rule":"PathPrefix(`/`)","priority":1,"parentRefs":["domain.shop.test"],)j"
+            R"j({"rule":"PathPrefix(`/`)","priority":2,"parentRefs":["domain.shop.test"],)j"
             R"("service":"shop:web:8080:http","middlewares":["clouduler.retry.connect"]})");
   EXPECT_THAT(warnings(), IsEmpty());
 }
@@ -148,6 +148,54 @@ TEST_F(ProxyDocumentTest, TwoServicesOnOneDomainNeedDifferentRules) {
   EXPECT_THAT(warnings(), ElementsAre(HasSubstr("matches the same requests"), testing::_));
   state.stacks["shop"].spec.services["api"].labels = {{kRouter + "api.rule", "PathPrefix(`/api`)"}};
   EXPECT_THAT(warnings(), IsEmpty());
+}
+
+TEST_F(ProxyDocumentTest, ARuleThatTraefikWouldDropFailsTheDeploy) {
+  const container::Texts invalid{{"PathPrefx(`/admin`)", "a matcher of Traefik 3"},
+                                 {"Headers(`A`, `b`)", "a matcher of Traefik 3"},
+                                 {"pathPrefix(`/a`)", "a matcher of Traefik 3"},
+                                 {"PathPrefix('/a')", "a value in backticks"},
+                                 {"PathPrefix(`/a)", "a value in backticks"},
+                                 {"PathPrefix(`a`)", "must start with /"},
+                                 {"Host(`a.test`, `try.test`)", "takes one value"},
+                                 {"Header(`A`)", "a name and a value"},
+                                 {"PathRegexp(`(`)", "regular expression"},
+                                 {"ClientIP(`office`)", "an IP address"},
+                                 {"(Path(`/a`)", "expected )"},
+                                 {"Path(`/a`) & Path(`/b`)", "expected && or ||"},
+                                 {"Path(`/a`) &&", "at the end"}};
+  for (const auto& [rule, reason] : invalid) {
+    EXPECT_THAT(refusal(kRouter + "r.rule", rule), HasSubstr(reason)) << rule;
+  }
+  for (const char* rule : {" pathprefix(`/a`)\n", R"(HOST("try.test") && !Query(`a`))",
+                           "(Path(`/a`) ||\n  Method(`GET`)) && ClientIP(`10.0.0.0/8`)"}) {
+    EXPECT_EQ(refusal(kRouter + "r.rule", rule), "") << rule;
+  }
+  EXPECT_THAT(refusal(kRouter + "r.rulesyntax", "v2"), HasSubstr("must be v3"));
+}
+
+TEST_F(ProxyDocumentTest, AGuardedPathWinsOverItsDomainAndIsRefusedIfTraefikDropsItsRouter) {
+  site("shop", {{kRouter + "all.rule", "Host(`shop.test`) || Host(`www.shop.test`)"},
+                {kRouter + "admin.rule", "Path(`/a`)"},
+                {kRouter + "admin.middlewares", "m"},
+                {"traefik.http.middlewares.m.ipallowlist.sourcerange", "office"}});
+  ApiJson routers = http()["routers"];
+  ApiJson& twin = routers["twin.admin.closed"];
+  EXPECT_EQ(twin["rule"], "Path(`/a`)");
+  EXPECT_EQ(twin["service"], "clouduler.no.servers");
+  EXPECT_GT(routers["admin"]["priority"], twin["priority"]);
+  EXPECT_GT(twin["priority"], routers["all"]["priority"]);
+}
+
+TEST_F(ProxyDocumentTest, LabelsThatLeaveADomainWithoutRequestsGetAWarning) {
+  container::ServiceSpec& web = site("shop", {{kRouter + "r.rule", "Host(`Shop.test`)"}});
+  EXPECT_THAT(warnings(), IsEmpty());
+  web.domains.push_back({.domain = "op.test"});
+  EXPECT_THAT(warnings(), ElementsAre(HasSubstr("no requests for op.test")));
+  web.labels.clear();
+  web.engine.exposed.clear();
+  web.domains.pop_back();
+  EXPECT_THAT(warnings(), ElementsAre(HasSubstr("write shop.test:PORT")));
 }
 
 }  // namespace
