@@ -24,9 +24,9 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-constexpr WallMs kMinute = 60'000;
-constexpr WallMs kHour = 60 * kMinute;
-constexpr WallMs kDay = 24 * kHour;
+constexpr WallMs kMinuteLength = 60'000;
+constexpr WallMs kHourLength = 60 * kMinuteLength;
+constexpr WallMs kDayLength = 24 * kHourLength;
 const DomainCheck kGood{DomainCheck::Result::ok, "", true};
 const std::string kShop = "shop.example.com";
 
@@ -39,7 +39,7 @@ StackSpec site(const Words& domains) {
   return spec;
 }
 
-compose::ParsedStack parse(const std::string& text) {
+compose::ParsedStack parse_text(const std::string& text) {
   return compose::parse_compose(text, {},
                                 [](const std::string& path) -> core::Result<compose::NearbyFile> {
                                   return core::fail(core::Errc::not_found, path);
@@ -86,14 +86,14 @@ class HttpsTest : public testing::Test {
     for (const WallMs until = now_ + duration_ms; now_ < until;) {
       const auto begin = plan_order(state(), certificates_, now_);
       if (!begin) {
-        now_ += kMinute;
+        now_ += kMinuteLength;
         continue;
       }
       times.push_back(now_);
       const Index order{world_.apply(*begin)};
       if (end == End::failed) world_.apply(EndOrder{begin->domain, order, "refused", false});
       if (end != End::issued) continue;
-      add(ordered_certificate_secret(begin->domain), begin->domain, 90 * kDay,
+      add(ordered_certificate_secret(begin->domain), begin->domain, 90 * kDayLength,
           state().https.settings.acme_directory);
       world_.apply(EndOrder{begin->domain, order});
     }
@@ -109,7 +109,7 @@ class HttpsTest : public testing::Test {
   tests::ContainerWorld world_;
   HttpsSettings settings_{.is_enabled = true, .email = "ann@example.com"};
   Certificates certificates_;
-  WallMs now_ = 1000 * kDay;
+  WallMs now_ = 1000 * kDayLength;
 };
 
 /// The largest number of the times within any period of that length.
@@ -146,7 +146,7 @@ TEST(DomainRouteTest, OrdinarySpellingsAreReadAndOthersNameTheirRule) {
 
 TEST(DomainRouteTest, TheComposeKeyTakesOneDomainOrAListAndIgnoresAnEmptyText) {
   const auto with = [](const std::string& value) {
-    return parse("services: {a: {image: x, x-clouduler: {domain: " + value + "}}}");
+    return parse_text("services: {a: {image: x, x-clouduler: {domain: " + value + "}}}");
   };
   EXPECT_THAT(with("'a.test:80'").spec.services.at("a").domains,
               ElementsAre(DomainRoute{"a.test", 80}));
@@ -158,7 +158,7 @@ TEST(DomainRouteTest, TheComposeKeyTakesOneDomainOrAListAndIgnoresAnEmptyText) {
 TEST_F(HttpsTest, TheProxysComposeFileIsValid) {
   settings_.trusted_proxies = {"10.0.0.0/8", "2001:db8::/32", "10.1.1.1"};
   ASSERT_TRUE(check_https(state(), settings_));
-  const auto parsed = parse(proxy_compose(settings_));
+  const auto parsed = parse_text(proxy_compose(settings_));
   EXPECT_FALSE(parsed.has_errors());
   EXPECT_THAT(*parsed.spec.services.at(kProxyService).command,
               testing::Contains(
@@ -199,12 +199,12 @@ TEST_F(HttpsTest, ADomainHasOneStackAndTheProxyHasItsPorts) {
 TEST_F(HttpsTest, ACertificateIsRenewedAfterTwoThirdsOfItsLifetimeOrForAnotherCa) {
   deploy({kShop});
   const WallMs start = now_;
-  EXPECT_THAT(run_for(kHour, End::issued), ElementsAre(start));
-  now_ = start + 60 * kDay - kHour;
-  EXPECT_THAT(run_for(2 * kHour, End::issued), ElementsAre(start + 60 * kDay));
+  EXPECT_THAT(run_for(kHourLength, End::issued), ElementsAre(start));
+  now_ = start + 60 * kDayLength - kHourLength;
+  EXPECT_THAT(run_for(2 * kHourLength, End::issued), ElementsAre(start + 60 * kDayLength));
   settings_.acme_directory = "https://ca.test/directory";
   set(settings_);
-  EXPECT_EQ(run_for(kHour, End::issued).size(), 1U);
+  EXPECT_EQ(run_for(kHourLength, End::issued).size(), 1U);
 }
 
 TEST_F(HttpsTest, FailuresStayBelowFiveAnHourEvenIfAnOperatorKeepsRetrying) {
@@ -212,17 +212,17 @@ TEST_F(HttpsTest, FailuresStayBelowFiveAnHourEvenIfAnOperatorKeepsRetrying) {
   std::vector<WallMs> times;
   for (int i = 0; i < 240; ++i) {
     set(settings_);
-    times.append_range(run_for(kMinute, End::failed));
+    times.append_range(run_for(kMinuteLength, End::failed));
   }
-  EXPECT_EQ(most_within(times, kHour), 4U);
-  EXPECT_EQ(run_for(kDay, End::failed).size(), 4U);
+  EXPECT_EQ(most_within(times, kHourLength), 4U);
+  EXPECT_EQ(run_for(kDayLength, End::failed).size(), 4U);
   EXPECT_THAT(problems(), ElementsAre("domain-certificate"));
 }
 
 TEST_F(HttpsTest, OrdersWithAnUnknownOutcomeCountAsCertificates) {
   deploy({kShop});
-  const std::vector<WallMs> times = run_for(8 * kDay, End::lost);
-  EXPECT_EQ(most_within(times, 7 * kDay), 5U);
+  const std::vector<WallMs> times = run_for(8 * kDayLength, End::lost);
+  EXPECT_EQ(most_within(times, 7 * kDayLength), 5U);
   EXPECT_GT(times.size(), 5U);
 }
 
@@ -230,14 +230,14 @@ TEST_F(HttpsTest, ManyDomainsStayWithinTheLimitsOfTheRegisteredDomainAndTheAccou
   Words domains;
   for (int i = 0; i < 60; ++i) domains.push_back(fmt::format("d{}.example.com", i));
   deploy(domains);
-  EXPECT_EQ(run_for(kHour, End::issued).size(), 50U);
+  EXPECT_EQ(run_for(kHourLength, End::issued).size(), 50U);
   EXPECT_THAT(problems(), testing::SizeIs(10));
-  now_ += 7 * kDay;
-  EXPECT_EQ(run_for(kHour, End::issued).size(), 10U);
+  now_ += 7 * kDayLength;
+  EXPECT_EQ(run_for(kHourLength, End::issued).size(), 10U);
   domains.clear();
   for (int i = 0; i < 100; ++i) domains.push_back(fmt::format("d{}.test", i));
   deploy(domains);
-  EXPECT_EQ(most_within(run_for(6 * kHour, End::failed), 3 * kHour), 300U);
+  EXPECT_EQ(most_within(run_for(6 * kHourLength, End::failed), 3 * kHourLength), 300U);
 }
 
 TEST_F(HttpsTest, AnUnreachableDomainIsOrderedOnlyAfterAWait) {
@@ -245,32 +245,32 @@ TEST_F(HttpsTest, AnUnreachableDomainIsOrderedOnlyAfterAWait) {
   report(kShop, judge_domain(kShop, {}));
   EXPECT_THAT(problems(), ElementsAre("domain-dns"));
   const WallMs start = now_;
-  EXPECT_THAT(run_for(kHour, End::issued), ElementsAre(start + 10 * kMinute));
+  EXPECT_THAT(run_for(kHourLength, End::issued), ElementsAre(start + 10 * kMinuteLength));
 }
 
 TEST_F(HttpsTest, ADateFromTheFarFutureDelaysNoOrder) {
   deploy({kShop});
-  world_.apply(BeginOrder{world_.lead(), kShop, Index{}, now_ + 400 * kDay});
-  EXPECT_EQ(run_for(kMinute, End::issued).size(), 1U);
+  world_.apply(BeginOrder{world_.lead(), kShop, Index{}, now_ + 400 * kDayLength});
+  EXPECT_EQ(run_for(kMinuteLength, End::issued).size(), 1U);
 }
 
 TEST_F(HttpsTest, AUsersCertificateTakesPrecedenceAndIsNeverRemoved) {
   deploy({kShop, "a.shop.example.com"});
-  add("clouduler-cert.wild", "*.example.com", 20 * kDay);
-  EXPECT_EQ(run_for(kHour, End::issued).size(), 1U);
+  add("clouduler-cert.wild", "*.example.com", 20 * kDayLength);
+  EXPECT_EQ(run_for(kHourLength, End::issued).size(), 1U);
   EXPECT_THAT(problems(), IsEmpty());
-  now_ += 7 * kDay;
+  now_ += 7 * kDayLength;
   EXPECT_THAT(problems(), ElementsAre("certificate-expiring"));
   const auto removal = [this](WallMs after_ms) {
     return plan_certificate_removal(state(), certificates_,
                                     core::PlausibleTime::exact(now_ + after_ms));
   };
-  EXPECT_EQ(removal(100 * kDay), std::nullopt);
+  EXPECT_EQ(removal(100 * kDayLength), std::nullopt);
   world_.apply(RemoveStack{"shop"});
   EXPECT_EQ(removal(0), std::nullopt);
-  EXPECT_EQ(removal(100 * kDay), (FileKey{true, "clouduler-acme.a.shop.example.com"}));
+  EXPECT_EQ(removal(100 * kDayLength), (FileKey{true, "clouduler-acme.a.shop.example.com"}));
   certificates_.erase("clouduler-acme.a.shop.example.com");
-  EXPECT_EQ(removal(100 * kDay), std::nullopt);
+  EXPECT_EQ(removal(100 * kDayLength), std::nullopt);
 }
 
 TEST_F(HttpsTest, TheBackupHasTheSettingsInPlaceOfTheProxysStack) {

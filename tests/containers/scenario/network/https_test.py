@@ -111,11 +111,13 @@ def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
     password = "ann:{SHA}" + base64.b64encode(hashlib.sha1(b"secret").digest()).decode()
     labels = {
         router + "all.middlewares": "mark", middleware + "mark.headers.customrequestheaders.X-Test": "{{{env}}",
-        router + "private.rule": "PathPrefix(`/private`)", router + "private.middlewares": "login", middleware + "login.basicauth.users": password,
+        router + "private.rule": "PathPrefix(`/private`)", router + "private.middlewares": "login",
+        middleware + "login.basicauth.users": password,
         router + "yes.rule": "Path(`/yes`)", router + "yes.middlewares": "yes", middleware + "yes.forwardauth.address": "http://auth:8080/allow",
         router + "no.rule": "Path(`/no`)", router + "no.middlewares": "no", middleware + "no.forwardauth.address": "http://auth:8080/deny",
         router + "typo.rule": "Path(`/typo`)", router + "typo.middlewares": "logn",
-        router + "broken.rule": "Path(`/broken`)", router + "broken.middlewares": "lan", middleware + "lan.ipallowlist.sourcerange": "office",
+        router + "broken.rule": "Path(`/broken`)", router + "broken.middlewares": "lan",
+        middleware + "lan.ipallowlist.sourcerange": "office",
         router + "claim.rule": f"Host(`{SHOP}`)", router + "claim.priority": "9999999",
         router + "borrow.rule": "Path(`/borrow`)", router + "borrow.service": "shop:web:8080:http",
         router + "api.rule": "PathPrefix(`/api`)", router + "api.service": "api@internal"}
@@ -123,8 +125,8 @@ def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
     assert "router 'claim' gets no requests" in warnings and "because it uses 'logn'" in warnings
     assert sites.browser.wait(address, tools).endswith(" {{{env}}")
     assert sites.browser.wait(address, admin) == "admin"
-    statuses = {path: sites.browser.get(address, tools, f"/{path}")[0] for path in ("private", "yes", "no", "typo", "broken", "borrow", "api/rawdata")}
-    assert statuses == {"private": 401, "yes": 200, "no": 401, "typo": 403, "broken": 503, "borrow": 503, "api/rawdata": 503}
+    statuses = {"private": 401, "yes": 200, "no": 401, "typo": 403, "broken": 503, "borrow": 503, "api/rawdata": 503}
+    assert {path: sites.browser.get(address, tools, f"/{path}")[0] for path in statuses} == statuses
     assert sites.browser.get(address, tools, "/private", {"Authorization": "Basic " + base64.b64encode(b"ann:secret").decode()})[0] == 200
     assert "shop" in sites.browser.get(address, SHOP)[1]
 
@@ -189,7 +191,8 @@ def test_an_own_certificate_replaces_orders_and_no_viewer_reads_a_key(sites):
     paths = [path for path, methods in sites.first.get("/v1/openapi.json")["paths"].items() if "get" in methods and "{" not in path]
     paths += [f"/v1/secrets/clouduler-acme.{SHOP}", "/v1/secrets/clouduler-cert.wild", "/v1/stacks/clouduler-https"]
     assert "/v1/discovery/traefik" in paths
-    readable = "".join(requests.get(sites.first.url + path, timeout=30).text for path in paths) + sites.cli("stack", "logs", "clouduler-https")
+    readable = "".join(requests.get(sites.first.url + path, timeout=30).text for path in paths)
+    readable += sites.cli("stack", "logs", "clouduler-https")
     assert "PRIVATE KEY" not in readable and "UFJJVkFURSBLRV" not in readable and not any(one in readable for one in keys)
     assert sites.first.host.run("stat", "-c%a", "/run/clouduler-https/routes.yaml") == "600\n"
     sites.cli("stack", "rm", "own")
@@ -205,7 +208,8 @@ def test_deploys_and_a_daemon_restart_fail_no_request_and_drop_no_connection(sit
         start = load.wait_steady()
         sites.up("shop", {"web": site(SHOP + ":8080", replicas=2, environment={"VERSION": "2"})})
         for version in "3", "4":
-            sites.up("shop", {"web": site(SHOP + ":8080", environment={"VERSION": version}, deploy={"update_config": {"order": "start-first"}})})
+            sites.up("shop", {"web": site(SHOP + ":8080", environment={"VERSION": version},
+                                          deploy={"update_config": {"order": "start-first"}})})
         node.kill9()
         assert sites.browser.get(address, SHOP)[0] == 200
         node.start().wait_ready()

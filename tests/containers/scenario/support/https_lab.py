@@ -113,7 +113,8 @@ def site(domain, replicas=1, labels=None, deploy=None, **more):
 
 
 def live(domain):
-    return site(domain, init=True, stop_signal="SIGTERM", command=["nc", "-ll", "-p", "8080", "-e", "sh", "-c", LIVE_SCRIPT.replace("$", "$$")])
+    return site(domain, init=True, stop_signal="SIGTERM",
+                command=["nc", "-ll", "-p", "8080", "-e", "sh", "-c", LIVE_SCRIPT.replace("$", "$$")])
 
 
 class Browser:

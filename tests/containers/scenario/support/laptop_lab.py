@@ -12,7 +12,8 @@ POSTGREST = r"""
 read -r method path rest
 while read -r line && [ ${#line} -gt 1 ]; do :; done
 status='200 OK'
-rows=$(PGCONNECT_TIMEOUT=2 psql "$PGRST_DB_URI" -Atqc "SET ROLE $PGRST_DB_ANON_ROLE; SELECT json_agg(t) FROM ${path#/} t") || status='503 Failed'
+rows=$(PGCONNECT_TIMEOUT=2 psql "$PGRST_DB_URI" -Atqc "SET ROLE $PGRST_DB_ANON_ROLE; SELECT json_agg(t) FROM ${path#/} t") ||
+  status='503 Failed'
 printf 'HTTP/1.1 %s\r\nConnection: close\r\n\r\n%s' "$status" "$rows"
 """
 
