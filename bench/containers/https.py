@@ -1,6 +1,6 @@
 """How long a replicated site fails on the surviving nodes after a power-off, with HTTPS on and default timeouts.
 
-    ./dev bench https [ROUNDS]      # needs root; ten minutes
+    ./dev bench https [ROUNDS]      # needs root; seven minutes
 
 The peer is the same service's ingress port, which depends on the leader's probes. docs/reference/benchmarks.md has the figures.
 """

@@ -26,7 +26,7 @@ bool Certificate::covers(std::string_view domain) const {
 }
 
 std::string certificate_secret_text(const Certificate& certificate) {
-  const std::string pem = certificate.key + certificate.chain;
+  std::string pem = certificate.key + certificate.chain;
   if (certificate.directory.empty()) return pem;
   return fmt::format("{}{}\n{}", kDirectoryLine, certificate.directory, pem);
 }

@@ -142,7 +142,7 @@ std::optional<FileKey> plan_certificate_removal(const State& state,
                                                 const core::PlausibleTime& now) {
   for (const auto& [secret, certificate] : certificates) {
     if (certificate->directory.empty() || !now.has_passed(certificate->ends_ms)) continue;
-    const FileKey file{true, secret};
+    FileKey file{true, secret};
     const auto is_covered = [&](const auto& user) { return certificate->covers(user.first); };
     if (secret.starts_with(kOrderedCertificatePrefix) && users_of(state, file).empty() &&
         std::ranges::none_of(domain_users(state), is_covered)) {

@@ -109,8 +109,10 @@ class RuleReader {
         rest_.remove_prefix(i + 1);
         return value;
       }
-      const bool is_escape = quote == '"' && rest_[i] == '\\';
-      if (is_escape && (++i == rest_.size() || (rest_[i] != '\\' && rest_[i] != '"'))) break;
+      if (quote == '"' && rest_[i] == '\\') {
+        ++i;
+        if (i == rest_.size() || (rest_[i] != '\\' && rest_[i] != '"')) break;
+      }
       value += rest_[i];
     }
     return expected("a value in backticks");
