@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <functional>
 #include <set>
 #include <sstream>
 #include <string>
@@ -17,8 +18,10 @@ namespace sim {
 class SimProxyHost final : public ports::ProxyHost {
  public:
   std::string document;
+  std::function<ports::Task<void>()> before_write;  // For a slow host.
 
   ports::Task<core::Result<void>> configure(std::string text, std::string /*thumbprint*/) override {
+    if (before_write) co_await before_write();
     document = std::move(text);
     co_return core::Result<void>();
   }

@@ -112,6 +112,7 @@ class ContainerNode final : public ContainerService {
 
   const DriveTracker& drives() const { return drives_; }
   const NetworkKeeper& network() const { return network_; }
+  NetworkKeeper& network() { return network_; }
   Images& images() { return images_; }
   ContainerProposer& proposer() { return proposer_; }
   Reconciler& reconciler() { return reconciler_; }

@@ -16,6 +16,7 @@ VERBS = {"ls": {"list"}, "rm": {"delete", "remove", "revoke"}, "inspect": {"desc
 NO_ALIAS = {
     "admin cluster", "admin stream",  # `admin ls` and `admin rm` act on nodes.
     "registry logout",  # It has a default target.
+    "https remove-certificate",  # `https rm` would seem to turn HTTPS off.
     "drive ls", "settings get",  # They show all items, and have `ls`.
 }
 

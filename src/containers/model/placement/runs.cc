@@ -66,7 +66,9 @@ std::uint64_t stop_delay_of(const State& state, const Run& run, const LeavingRow
       std::any_of(state.leaving.lower_bound({{key.stack, key.service, 0}, 0}),
                   state.leaving.upper_bound({{key.stack, key.service, ~0ULL}, ~0ULL}),
                   [](const auto& other) { return other.second.is_serving; });
-  return (has_other || has_serving) && !row.addresses.empty() ? kDefaultStopDelayMs : 0;
+  if ((!has_other && !has_serving) || row.addresses.empty()) return 0;
+  constexpr std::uint64_t kProxyStopDelayMs = 3'000;  // Traefik does not confirm a reload.
+  return spec->domains.empty() ? kDefaultStopDelayMs : kProxyStopDelayMs;
 }
 
 /// Whether the run's claims, and the time that it has to stop, are also right for `wanted`.

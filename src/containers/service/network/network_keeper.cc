@@ -133,7 +133,11 @@ Task<void> NetworkKeeper::apply(StatePtr view) {
 
 Task<core::Result<void>> NetworkKeeper::await_configured(core::Index index) const {
   const core::Time deadline = ports_.timers.now() + kConfigureTimeout;
-  while (facts_.public_key.empty() ? !is_ready() : configured_ < index) {
+  const auto is_behind = [this, index] {
+    if (facts_.public_key.empty()) return !is_ready();
+    return configured_ < index || (view_()->https.settings.is_enabled && proxy_configured_ < index);
+  };
+  while (is_behind()) {
     if (ports_.timers.now() >= deadline) {
       co_return core::fail(core::Errc::unavailable, "it has not updated its load balancing");
     }

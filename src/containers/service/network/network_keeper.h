@@ -43,8 +43,11 @@ class NetworkKeeper {
   const container::NodeNetwork& facts() const { return facts_; }
   const container::ResolverSettings& resolver() const { return resolver_; }
 
-  /// Waits until the host balances connections as of that entry or a later one, or balances none.
-  /// Fails after kConfigureTimeout.
+  /// The node's HTTPS proxy has been given the routes as of that entry.
+  void note_proxy_configured(core::Index index) { proxy_configured_ = index; }
+
+  /// Waits until the host and its HTTPS proxy balance connections as of that entry or a later one,
+  /// or balance none. Fails after kConfigureTimeout.
   ports::Task<core::Result<void>> await_configured(core::Index index) const;
   static constexpr core::Time kConfigureTimeout = std::chrono::seconds(10);
 
@@ -83,6 +86,7 @@ class NetworkKeeper {
   std::optional<core::Index> first_committed_;  // By the first proof of quorum.
   core::Index planned_{};                       // The view that plan_ was made from.
   core::Index configured_{};                    // The newest view that the host was configured for.
+  core::Index proxy_configured_{};
   std::shared_ptr<const container::NetworkPlan> plan_;
   std::set<container::Run> withheld_;  // Their addresses are not in plan_.
   std::vector<container::Subnet> attached_;

@@ -216,7 +216,7 @@ def test_deploys_and_a_daemon_restart_fail_no_request_and_drop_no_connection(sit
         load.wait_steady()
         assert load.failures(start) == []
         connections.check()
-    sites.first.put("/v1/settings/failover", SETTINGS)
+    sites.shorten_timeouts(SETTINGS)
     sites.up("shop", {"web": site(SHOP + ":8080", replicas=3)})
 
 

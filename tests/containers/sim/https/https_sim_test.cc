@@ -93,6 +93,16 @@ TEST_F(HttpsSimTest, ARestartingDaemonNeverGivesItsProxyOlderRoutes) {
   EXPECT_FALSE(world_.run_until([&] { return certificate(2).empty(); }, 20s));
 }
 
+TEST_F(HttpsSimTest, ABackendStopsOnlyAfterASlowProxyHasDroppedIt) {
+  deploy_site();
+  world_.run_for(30s);
+  const std::string with_both = host(2).proxy.document;
+  host(2).proxy.before_write = [this] { return timers_.sleep_until(timers_.now() + 4s); };
+  stack_.services.at("web").replicas = 1;
+  start_stack(1);
+  EXPECT_LT(host(2).proxy.document.size(), with_both.size());
+}
+
 TEST_F(HttpsSimTest, ANewLeaderWaitsForTheOrderOfTheOldOne) {
   internet_.order_takes = 60s;
   deploy_site({kShop, "www.example.com"});

@@ -12,7 +12,7 @@
 namespace drivers {
 
 HttpsModule::HttpsModule(ModuleContext context, ports::asio::any_io_executor worker,
-                         const NetworkKeeper& network, HttpsPorts ports)
+                         NetworkKeeper& network, HttpsPorts ports)
     : context_(std::move(context)),
       ports_(ports),
       proxy_(context_, std::move(worker), network, ports_.codec, ports_.proxy),

@@ -17,8 +17,8 @@ struct HttpsPorts {
 /// docs/internals/https.md.
 class HttpsModule final : public Module {
  public:
-  HttpsModule(ModuleContext context, ports::asio::any_io_executor worker,
-              const NetworkKeeper& network, HttpsPorts ports);
+  HttpsModule(ModuleContext context, ports::asio::any_io_executor worker, NetworkKeeper& network,
+              HttpsPorts ports);
 
   ports::Task<void> run() override;
   cluster::Problems find_problems() override;

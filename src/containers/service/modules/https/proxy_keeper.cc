@@ -26,7 +26,7 @@ constexpr std::size_t kMaxUnreadableSecretProblems = 10;
 }  // namespace
 
 ProxyKeeper::ProxyKeeper(const ModuleContext& context, ports::asio::any_io_executor worker,
-                         const NetworkKeeper& network, const ports::CertificateCodec& codec,
+                         NetworkKeeper& network, const ports::CertificateCodec& codec,
                          ports::ProxyHost& host)
     : context_(context),
       worker_(std::move(worker)),
@@ -101,6 +101,7 @@ Task<void> ProxyKeeper::configure(std::set<core::NodeId> silent) {
     add(pass.problems, container::problem::kHttpsProxy, node,
         fmt::format("node {} cannot configure its proxy: {}", node, changed.error().context));
   }
+  network_.note_proxy_configured(now.view->applied);  // A broken proxy must not block deploys.
   problems_ = std::move(pass.problems);
 }
 

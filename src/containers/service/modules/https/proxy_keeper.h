@@ -15,8 +15,7 @@ class ProxyKeeper {
  public:
   /// The arguments must outlive this object.
   ProxyKeeper(const ModuleContext& context, ports::asio::any_io_executor worker,
-              const NetworkKeeper& network, const ports::CertificateCodec& codec,
-              ports::ProxyHost& host);
+              NetworkKeeper& network, const ports::CertificateCodec& codec, ports::ProxyHost& host);
 
   ports::Task<void> run();
 
@@ -42,7 +41,7 @@ class ProxyKeeper {
 
   const ModuleContext& context_;
   const ports::asio::any_io_executor worker_;
-  const NetworkKeeper& network_;
+  NetworkKeeper& network_;
   const ports::CertificateCodec& codec_;
   ports::ProxyHost& host_;
   std::shared_ptr<const CertificateStore> store_ = std::make_shared<CertificateStore>();

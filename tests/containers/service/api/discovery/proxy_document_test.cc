@@ -96,7 +96,7 @@ TEST_F(ProxyDocumentTest, ARouterUsesAnotherStacksMiddlewareButNotItsService) {
 TEST_F(ProxyDocumentTest, AUrlNeverLeadsToAHostsLoopbackOrToAnotherNetwork) {
   for (const char* host :
        {"127.0.0.1", "127.8.8.8:8420", "0.0.0.0", "localhost", "a.LOCALHOST", "[::1]",
-        "169.254.169.254", "10.84.2.21", "a@127.0.0.1", "a.test#@127.0.0.1", "a.test?b"}) {
+        "169.254.7.7", "10.84.2.21", "a@127.0.0.1", "a.test#@127.0.0.1", "a.test?b"}) {
     for (const std::string& label : {kAuth, kUrl}) {
       EXPECT_THAT(refusal(label, fmt::format("https://{}/", host)), HasSubstr(label)) << host;
     }
