@@ -66,7 +66,7 @@ def patient(cluster):
     try:
         cluster.wait_healthy()
     finally:
-        cluster.first.put("/v1/settings/failover", FAST)
+        cluster.shorten_timeouts(FAST)
 
 
 def others(cluster, node):

@@ -178,7 +178,7 @@ def test_each_release_takes_over_a_writer_from_the_other(mixed):
         """Both survivors run the other release, so that release leads the failover and starts the writer."""
         survivors = {node.name: node for node in (a, b, c) if node is not victim}
         watcher, copies = next(iter(survivors.values())), mixed.check_one_writer("steady")
-        watcher.put("/v1/settings/failover", SETTINGS)
+        mixed.shorten_timeouts(SETTINGS, at=watcher)
         mixed.check_writes()
         victim.power_off()
         successor = survivors[mixed.wait_running(id, on=survivors, at=watcher)]

@@ -24,12 +24,6 @@ std::function<int(const Invocation&)> prints_context(ContextWork* work) {
   };
 }
 
-core::Result<void> require_context(const SavedContexts& saved, const std::string& name) {
-  if (saved.contexts.contains(name)) return {};
-  return core::fail(core::Errc::not_found, fmt::format("there is no context named '{}'", name),
-                    "see `clouduler context ls`");
-}
-
 /// The value to save for a flag. Empty: none.
 core::Result<std::string> context_value(const Flags& flags, const ContextField& field) {
   const std::string& text = flags.text(field.name);

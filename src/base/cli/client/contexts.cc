@@ -4,13 +4,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <ranges>
 
 #include "base/adapters/files/directory_lock.h"
 #include "base/adapters/files/file_start.h"
 #include "base/adapters/files/whole_file.h"
 #include "base/cli/client/endpoints.h"
+#include "base/core/encoding/ascii.h"
 #include "base/core/json/json_reader.h"
 #include "base/core/json/message_codec.h"
 
@@ -88,15 +88,25 @@ void apply_context(const CommandSpec& command, const std::string& name, const Sa
 }  // namespace
 
 core::Result<void> check_context_name(const std::string& name) {
-  const bool is_plain = std::ranges::all_of(name, [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("._-").contains(c);
-  });
-  const bool fits = !name.empty() && name.size() <= kMaxContextNameBytes;
-  if (is_plain && fits && !name.starts_with('-') && name != kNoContext) return {};
+  const bool is_plain = core::is_plain_word(name, "._-") && name.size() <= kMaxContextNameBytes;
+  if (is_plain && !name.starts_with('-') && name != kNoContext) return {};
   return core::fail(core::Errc::invalid,
                     fmt::format("invalid context name '{}': use up to {} letters, digits and ._-; "
                                 "the name must not start with - or be '{}'",
                                 name, kMaxContextNameBytes, kNoContext));
+}
+
+core::Result<void> require_context(const SavedContexts& saved, const std::string& name,
+                                   core::Errc code) {
+  if (saved.contexts.contains(name)) return {};
+  return core::fail(code, fmt::format("there is no context named '{}'", name),
+                    "see `clouduler context ls`");
+}
+
+std::vector<std::string> api_addresses_of(const SavedContexts& saved, const std::string& name) {
+  static_assert(std::string_view(kContextFields.front().name) == "api");
+  if (!saved.contexts.contains(name)) return {};
+  return context_addresses(saved.contexts.at(name), kContextFields.front());
 }
 
 core::Result<std::vector<std::string>> canonical_addresses(const std::string& flag,
@@ -162,10 +172,7 @@ core::Result<Flags> flags_with_context(const CommandSpec& command,
   TRY(const SavedContexts saved, load());
   const std::string name = flags.is_set("context") ? flags.text("context") : saved.current;
   if (name.empty() && !flags.is_set("context")) return flags;
-  if (!saved.contexts.contains(name)) {
-    return core::fail(core::Errc::invalid, fmt::format("there is no context named '{}'", name),
-                      "see `clouduler context ls`");
-  }
+  TRY_VOID(require_context(saved, name, core::Errc::invalid));
   if (flags.is_typed("context")) {
     // A flag wins over variables, which would otherwise send the command to another cluster.
     flags = Flags(command.flags, given, [&](const std::string& variable) {

@@ -58,6 +58,13 @@ struct SavedContexts {
 /// invalid: the name cannot be that of a context.
 core::Result<void> check_context_name(const std::string& name);
 
+/// Fails with `code` if no context has the name.
+core::Result<void> require_context(const SavedContexts& saved, const std::string& name,
+                                   core::Errc code = core::Errc::not_found);
+
+/// The container nodes of a context; none if it does not exist.
+std::vector<std::string> api_addresses_of(const SavedContexts& saved, const std::string& name);
+
 /// The addresses in the value of an address flag, each in one canonical spelling. invalid: the
 /// context is the rule alone.
 core::Result<std::vector<std::string>> canonical_addresses(const std::string& flag,

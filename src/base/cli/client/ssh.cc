@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <chrono>
 #include <ctime>
 #include <map>
@@ -43,10 +42,8 @@ constexpr std::size_t kMaxSshDirectoryBytes = 73;
 constexpr int kSshOwnFailure = 255;
 constexpr int kShellCommandNotFound = 127;
 
-bool is_plain_word(std::string_view text, std::string_view punctuation) {
-  return !text.empty() && !text.starts_with('-') && std::ranges::all_of(text, [&](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || punctuation.contains(c);
-  });
+bool is_ssh_word(std::string_view text, std::string_view punctuation) {
+  return core::is_plain_word(text, punctuation) && !text.starts_with('-');
 }
 
 /// Holds the control sockets and the records of failures. Only this user can enter it.
@@ -55,7 +52,7 @@ core::Result<std::string> ssh_directory() {
   for (const std::string& parent : {process_variable("XDG_RUNTIME_DIR").value_or(""), {"/tmp"}}) {
     path = fmt::format("{}/clouduler-ssh-{}", parent, ::geteuid());
     // ssh expands some characters in the path.
-    const bool is_usable = parent.starts_with('/') && is_plain_word(path, "/._-");
+    const bool is_usable = parent.starts_with('/') && is_ssh_word(path, "/._-");
     if (!is_usable || path.size() > kMaxSshDirectoryBytes) continue;
     ::mkdir(path.c_str(), S_IRWXU);
     struct stat status {};
@@ -254,11 +251,11 @@ core::Result<SshAddress> parse_ssh_address(std::string_view text) {
   if (!is_ssh || parts.path.size() > 1) {
     return refuse("must have the form ssh://[USER@]HOST[:PORT]");
   }
-  if (parts.user && !is_plain_word(*parts.user, "._-@")) {
+  if (parts.user && !is_ssh_word(*parts.user, "._-@")) {
     return refuse("the user must consist of letters, digits and ._-@, and must not start with -");
   }
   const auto [host, port_text] = core::split_address(parts.address);
-  if (!is_plain_word(host, parts.address.starts_with('[') ? ".:" : "._-")) {
+  if (!is_ssh_word(host, parts.address.starts_with('[') ? ".:" : "._-")) {
     return refuse(
         "the host must consist of letters, digits and ._-, and must not start with -; put an IPv6 "
         "address in brackets");

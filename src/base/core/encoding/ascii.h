@@ -14,6 +14,9 @@ std::string_view trimmed(std::string_view text, std::string_view blanks = " \t")
 
 std::string lower_case(std::string_view text);
 
+/// Whether the text is not empty, and has only letters, digits and characters of `punctuation`.
+bool is_plain_word(std::string_view text, std::string_view punctuation);
+
 /// Whether the text has a byte below 0x20, or DEL.
 bool has_controls(std::string_view text);
 

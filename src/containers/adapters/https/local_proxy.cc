@@ -2,12 +2,11 @@
 
 #include <sys/stat.h>
 
-#include <algorithm>
-#include <cctype>
 #include <cerrno>
 
 #include "base/adapters/files/file.h"
 #include "base/adapters/files/whole_file.h"
+#include "base/core/encoding/ascii.h"
 
 namespace adapters {
 namespace {
@@ -17,21 +16,17 @@ constexpr std::size_t kMaxChallengeTokenBytes = 128;
 constexpr std::size_t kMaxChallengeConnections = 256;  // Anyone can send these requests.
 
 bool is_challenge_token(std::string_view token) {
-  return !token.empty() && token.size() <= kMaxChallengeTokenBytes &&
-         std::ranges::all_of(
-             token, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; });
+  return core::is_plain_word(token, "-_") && token.size() <= kMaxChallengeTokenBytes;
 }
 
 std::string proxy_file_path() {
   return std::string(container::kProxyDirectory) + "/" + kProxyFile;
 }
 
-bool provide_proxy_directory() {
-  return ::mkdir(container::kProxyDirectory, 0700) == 0 || errno == EEXIST;
-}
-
 core::Result<void> write_proxy_file(const std::string& document) {
-  if (!provide_proxy_directory()) return disk_failure("cannot create", container::kProxyDirectory);
+  if (::mkdir(container::kProxyDirectory, 0700) != 0 && errno != EEXIST) {
+    return disk_failure("cannot create", container::kProxyDirectory);
+  }
   // Each change of the file makes Traefik rebuild its routes.
   const auto present = read_file(proxy_file_path());
   if (present && *present == document) return {};
@@ -39,10 +34,6 @@ core::Result<void> write_proxy_file(const std::string& document) {
 }
 
 }  // namespace
-
-LocalProxy::LocalProxy() {
-  (void)provide_proxy_directory();  // configure() reports a failure.
-}
 
 core::Result<void> LocalProxy::remove_from_host() {
   return remove_file(proxy_file_path());

@@ -14,9 +14,6 @@ namespace adapters {
 /// forwards to the loopback address.
 class LocalProxy final : public ports::ProxyHost, private ports::HttpHandler {
  public:
-  /// Creates the empty directory, so that Docker finds it whenever the proxy starts.
-  LocalProxy();
-
   /// Removes the file with the keys from this machine.
   static core::Result<void> remove_from_host();
 

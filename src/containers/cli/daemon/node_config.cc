@@ -2,13 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cctype>
 #include <filesystem>
 #include <utility>
 #include <vector>
 
 #include "base/adapters/files/whole_file.h"
+#include "base/core/encoding/ascii.h"
 #include "base/core/encoding/duration.h"
 #include "base/core/encoding/number.h"
 #include "base/core/path.h"
@@ -53,11 +53,8 @@ void check_no_variable(const yaml::Place& place, std::string_view text) {
 
 bool is_host_name(std::string_view host) {
   constexpr std::size_t kMaxBytes = 253;  // The limit of DNS.
-  const auto is_allowed = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '.' || c == '_';
-  };
   const bool is_numeric = host.find_first_not_of("0123456789.") == std::string_view::npos;
-  return !is_numeric && host.size() <= kMaxBytes && std::ranges::all_of(host, is_allowed);
+  return !is_numeric && host.size() <= kMaxBytes && core::is_plain_word(host, "-._");
 }
 
 HostPort read_address(const yaml::Place& place, std::string_view example, bool allows_names) {

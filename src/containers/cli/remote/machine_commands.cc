@@ -140,12 +140,6 @@ Task<Result<void>> start_machine(ports::asio::any_io_executor executor, AdminCli
   }
 }
 
-std::vector<std::string> api_addresses_of(const SavedContexts& saved, const std::string& name) {
-  const auto context = saved.contexts.find(name);
-  if (context == saved.contexts.end() || !context->second.contains("api")) return {};
-  return canonical_addresses("api", context->second.at("api")).value_or({});
-}
-
 Result<void> add_to_context(const std::string& name, const NewMachine& machine) {
   return change_contexts([&](SavedContexts& saved) {
     std::vector<std::string> addresses = api_addresses_of(saved, name);
@@ -170,6 +164,12 @@ Task<Result<void>> check_addition(AdminClient& client, NewMachine& machine) {
         fmt::format("the machine already belongs to this cluster as node {}; if its daemon "
                     "is stopped, run `systemctl enable --now clouduler-daemon` there",
                     report.name));
+  }
+  if (report.cluster == cluster.id) {
+    co_return refuse_machine(
+        machine, fmt::format("the machine has the data of node {}, which this cluster has removed; "
+                             "to reuse it, see docs/how-to/remote-access.md",
+                             report.name));
   }
   if (!report.cluster.empty()) {
     co_return refuse_machine(

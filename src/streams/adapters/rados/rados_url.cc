@@ -1,7 +1,8 @@
 #include "streams/adapters/rados/rados_url.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "base/core/encoding/ascii.h"
 
 namespace adapters {
 namespace {
@@ -10,10 +11,7 @@ constexpr std::size_t kMaxRadosName = 128;
 constexpr std::size_t kMaxRadosConfigPath = 1024;
 
 bool is_rados_word(std::string_view text, std::string_view punctuation, std::size_t max_size) {
-  const auto is_allowed = [punctuation](unsigned char c) {
-    return std::isalnum(c) != 0 || punctuation.find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  return !text.empty() && text.size() <= max_size && std::ranges::all_of(text, is_allowed);
+  return core::is_plain_word(text, punctuation) && text.size() <= max_size;
 }
 
 std::unexpected<core::Error> invalid_rados_url(const char* rule) {

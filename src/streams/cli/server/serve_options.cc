@@ -9,6 +9,7 @@
 
 #include "base/adapters/http/server.h"
 #include "base/cli/server/log_lines.h"
+#include "base/core/encoding/ascii.h"
 #include "base/core/encoding/duration.h"
 #include "streams/adapters/postgres/place.h"
 #include "streams/adapters/rados/rados_url.h"
@@ -290,10 +291,7 @@ core::Result<void> parse_compaction(const Flags& flags, ServeOptions& options) {
 
 core::Result<std::string> parse_cluster_id(const Flags& flags) {
   const std::string& id = flags.text("cluster-id");
-  const bool plain = std::all_of(id.begin(), id.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
-  });
-  if (id.empty() || id.size() > 64 || !plain) {
+  if (!core::is_plain_word(id, "-_.") || id.size() > 64) {
     return flags.refuse("cluster-id",
                         "must be 1 to 64 letters, digits, dots, dashes or underscores");
   }

@@ -91,3 +91,5 @@ def test_node_add_joins_through_sudo_and_refuses_members(docker_network):
     assert set(b.run("cat", "/run/spy/commands").splitlines()) == {"-c clouduler setup-node", "-c clouduler dial-stdio"}
     assert "setup-node" in b.run("cat", "/run/spy/sudo") and token[:32] not in "".join(b.run("cat", "/run/spy/sudo").split())
     assert token not in done.out + done.err
+    laptop.cli("node", "rm", "worker")
+    assert "data of node worker, which this cluster has removed" in laptop.cli("node", "add", "ann@b", status=1).err

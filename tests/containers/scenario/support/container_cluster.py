@@ -227,11 +227,12 @@ class ContainerCluster:
             row.get("network", {}).get("state") in ("down", "suspect", "fenced")
             for node in self.nodes.values() for row in node.get("/v1/nodes")["nodes"]), PATIENCE_SEC)
 
-    def shorten_timeouts(self, settings):
+    def shorten_timeouts(self, settings, at=None):
         """A node that fails before it has acknowledged shorter timeouts is waited for with the earlier ones."""
-        self.first.put("/v1/settings/failover", settings)
+        at = at or self.first
+        at.put("/v1/settings/failover", settings)
         for name in self.nodes:
-            wait_for(f"{name} to acknowledge the timeouts", lambda name=name: self.first.node(name)["keeps_newest_settings"])
+            wait_for(f"{name} to acknowledge the timeouts", lambda name=name: at.node(name)["keeps_newest_settings"])
 
     def wait_at_rest(self):
         """Until what earlier tests left runs where it was placed, and nowhere else: only then may nothing change."""
