@@ -32,6 +32,7 @@ NOTICED_BY = {
     "drives": ("containers_sim_test", "DriveHandoverTest.*", 1),
     "volumes": ("containers_sim_test", "VolumeHistoryTest.*", 90),
     "volume_backups": ("containers_sim_test", "VolumeBackupSimTest.*", 1),
+    "https": ("containers_sim_test", "HttpsSimTest.*", 1),
     "raft": ("containers_sim_test", "RaftSimTest.*", 100),
     "transactions": ("streams_sim_test", "TransactionSimTest.*", 60),
     "kafka": ("streams_sim_test", "KafkaClusterSimTest.*:KafkaTest.ACommit*:LeaderEpochTest.*:*/FirstEpochTest.*:ClusterRacesTest.*", 150),

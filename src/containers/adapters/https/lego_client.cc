@@ -25,7 +25,9 @@ std::string brief_lego_error(std::string line) {
   static const re2::RE2 kNoise(
       R"(^[0-9/: \t]+|\[\S+\] acme: error: \d+ :: urn:ietf:params:acme:error:|\.well-known/acme-challenge/[\w-]+)");
   re2::RE2::GlobalReplace(&line, kNoise, "");
-  return line;
+  constexpr std::string_view kNoDirectory = "Could not create client: ";
+  if (!line.starts_with(kNoDirectory)) return line;
+  return "check --acme-directory and --acme-ca: cannot " + line.substr(kNoDirectory.size());
 }
 
 }  // namespace

@@ -39,10 +39,12 @@ cmdlog::Outcome apply_one(State& state, const SetHttps& command) {
     const bool is_repeat = command.settings == https.settings;
     return {.verdict = is_repeat ? cmdlog::Verdict::redundant : cmdlog::Verdict::changed_since};
   }
+  const bool is_same_ca = command.settings.acme_directory == https.settings.acme_directory &&
+                          command.settings.acme_ca == https.settings.acme_ca;
   for (auto& [domain, row] : https.domains) {
     row.may_retry_early = true;
     if (!command.settings.checks_domains || !command.settings.is_enabled) row.check = {};
-    if (command.settings.acme_directory == https.settings.acme_directory) continue;
+    if (is_same_ca) continue;
     row.failures = 0;
     row.failure.clear();
   }
@@ -73,8 +75,7 @@ cmdlog::Outcome apply_one(State& state, const ReportDomain& command) {
 }
 
 cmdlog::Outcome apply_one(State& state, const BeginOrder& command) {
-  const auto known = state.https.domains.find(command.domain);
-  if (command.seen != (known == state.https.domains.end() ? core::Index{} : known->second.order)) {
+  if (command.seen != state.https.row_of(command.domain).order) {
     return {.verdict = cmdlog::Verdict::changed_since};
   }
   DomainRow* row = provide_domain_row(state, command.domain, command.at_ms);

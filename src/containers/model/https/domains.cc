@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <set>
 
-#include "base/core/encoding/number.h"
+#include "base/core/encoding/ascii.h"
 #include "base/core/url.h"
+#include "containers/model/compose/syntax/address.h"
 #include "containers/model/health/bounded_line.h"
 #include "containers/model/https/proxy_stack.h"
 #include "containers/model/spec/parts.h"
@@ -31,24 +32,8 @@ std::string find_proxy_port_user(const std::string& stack, const StackSpec& spec
 
 /// Such text needs no quoting in a compose file, a path or a program's arguments.
 bool is_plain_setting(std::string_view text, std::string_view punctuation) {
-  return !text.empty() && text.size() <= kMaxHttpsSettingBytes && !text.starts_with('-') &&
-         std::ranges::all_of(text, [punctuation](char c) {
-           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  punctuation.contains(c);
-         });
-}
-
-bool is_address_or_range(std::string_view text) {
-  if (!text.contains(':')) return parse_ipv4(text) || parse_subnet(text);
-  const std::size_t slash = std::min(text.find('/'), text.size());
-  const std::string_view address = text.substr(0, slash);
-  const auto groups = std::ranges::count(address, ':') + 1;
-  const std::size_t gap = address.find("::");
-  const bool has_all_groups = gap == std::string::npos ? groups == 8 : gap == address.rfind("::");
-  return has_all_groups && groups <= 8 &&
-         address.find_first_not_of("0123456789abcdefABCDEF:") == std::string::npos &&
-         (slash == text.size() ||
-          core::parse_number<std::uint8_t>(text.substr(slash + 1)).value_or(255) <= 128);
+  return core::is_plain_word(text, punctuation) && text.size() <= kMaxHttpsSettingBytes &&
+         !text.starts_with('-');
 }
 
 std::unexpected<core::Error> refuse_https_setting(const char* name, std::string_view value,
@@ -81,7 +66,8 @@ core::Result<void> check_https_settings(const HttpsSettings& settings) {
     return refuse_https_setting("image", settings.image, "the name of an image of Traefik 3.7");
   }
   for (const std::string& proxy : settings.trusted_proxies) {
-    if (is_address_or_range(proxy) && settings.trusted_proxies.size() <= kMaxTrustedProxies)
+    if (compose::is_address_or_range(proxy) &&
+        settings.trusted_proxies.size() <= kMaxTrustedProxies)
       continue;
     return refuse_https_setting("trusted proxy", proxy,
                                 "one of at most 100 IP addresses or ranges such as 10.0.0.0/24");
@@ -157,7 +143,9 @@ core::Result<void> check_https(const State& state, const HttpsSettings& settings
 DomainCheck judge_domain(const std::string& domain, const std::vector<AddressProbe>& probes) {
   using enum DomainCheck::Result;
   using Http = AddressProbe::Http;
-  const bool is_reachable = std::ranges::contains(probes, Http::this_cluster, &AddressProbe::http);
+  // The CA may send its challenge to any one address, and tries no other.
+  const auto is_ours = [](const AddressProbe& probe) { return probe.http == Http::this_cluster; };
+  const bool is_reachable = !probes.empty() && std::ranges::all_of(probes, is_ours);
   const auto failed = [is_reachable](DomainCheck::Result result, const std::string& text) {
     return DomainCheck{result, bounded_line(text, kMaxHttpsTextBytes), is_reachable};
   };

@@ -26,8 +26,9 @@ void add_expiry_problem(const std::string& domain, const ChosenCertificate& chos
   cluster::CertificateProblemKinds kinds{problem::kCertificateExpiring,
                                          problem::kCertificateExpired};
   kinds.expiring.remedy = kinds.expired.remedy =
-      chosen.is_own() ? "replace it with `clouduler https add-certificate`"
-                      : "see `clouduler https status` for the reason why it is not renewed";
+      chosen.is_own()
+          ? "replace it with `clouduler https add-certificate`"
+          : "fix the domain's other problems in `clouduler status`, and any missing lego";
   check_certificate_expiry(found, kinds, domain, "the certificate of " + domain,
                            certificate.ends_ms - now_ms);
 }
@@ -56,13 +57,19 @@ void add_domain_problems(const State& state, const DomainUsers& users,
   const auto orders = plan_order_times(state, certificates, now_ms);
   const bool has_node_down =
       std::ranges::any_of(state.nodes, [](const auto& node) { return !node.second.is_reachable; });
+  const bool has_node_out = has_node_down || std::ranges::any_of(state.nodes, [](const auto& node) {
+                              return node.second.availability == Availability::drained;
+                            });
   for (const auto& [domain, services] : users) {
-    const auto known = state.https.domains.find(domain);
-    const DomainRow row = known == state.https.domains.end() ? DomainRow() : known->second;
+    const DomainRow row = state.https.row_of(domain);
     if (row.check.result == DomainCheck::Result::wrong_dns) {
       add(found, problem::kDomainDns, domain, row.check.text);
     } else if (row.check.result == DomainCheck::Result::closed_port) {
-      add(found, problem::kDomainPort, domain, row.check.text).is_consequence = has_node_down;
+      cluster::Problem& closed = add(found, problem::kDomainPort, domain, row.check.text);
+      closed.is_consequence = has_node_down;
+      if (has_node_out)
+        closed.remedy = "if that is the node which is down or drained, bring it back; otherwise " +
+                        closed.remedy;
     }
     const ChosenCertificate chosen = choose_certificate(certificates, domain);
     if (chosen.certificate != nullptr) add_expiry_problem(domain, chosen, now_ms, found);

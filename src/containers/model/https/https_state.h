@@ -33,7 +33,7 @@ struct DomainCheck {
   enum class Result : std::uint8_t { none, ok, wrong_dns, closed_port };
   Result result = Result::none;
   std::string text = {};
-  bool is_reachable = false;  // The cluster responds on port 80 of at least one address.
+  bool is_reachable = false;  // The cluster responds on port 80 of every address.
   bool operator==(const DomainCheck&) const = default;
 };
 
@@ -71,6 +71,12 @@ struct HttpsState {
   std::map<std::string, DomainRow> domains;
   AddressRow address;
   bool operator==(const HttpsState&) const = default;
+
+  /// An empty row if the domain has none.
+  DomainRow row_of(const std::string& domain) const {
+    const auto found = domains.find(domain);
+    return found == domains.end() ? DomainRow() : found->second;
+  }
 };
 
 /// Also lets failed orders be retried early. changed_since: `seen` is not HttpsState::version.

@@ -104,8 +104,7 @@ std::map<std::string, WallMs> plan_order_times(const State& state, const Certifi
   const OrderLimits limits(state.https, now_ms);
   for (const auto& [domain, users] : domain_users(state)) {
     const ChosenCertificate chosen = choose_certificate(certificates, domain);
-    const auto found = state.https.domains.find(domain);
-    const DomainRow row = found == state.https.domains.end() ? DomainRow() : found->second;
+    const DomainRow row = state.https.row_of(domain);
     const bool is_unchecked = row.check.result == DomainCheck::Result::none;
     if (chosen.is_own() || (settings.checks_domains && is_unchecked)) continue;
     const bool is_renewal =
@@ -130,10 +129,9 @@ std::optional<BeginOrder> plan_order(const State& state, const Certificates& cer
   const auto first =
       std::ranges::min_element(times, {}, [](const auto& one) { return one.second; });
   if (first == times.end() || first->second > now_ms) return std::nullopt;
-  const auto row = state.https.domains.find(first->first);
   return BeginOrder{.lead = state.lead.index,
                     .domain = first->first,
-                    .seen = row == state.https.domains.end() ? core::Index{} : row->second.order,
+                    .seen = state.https.row_of(first->first).order,
                     .at_ms = now_ms};
 }
 

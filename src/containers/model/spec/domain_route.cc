@@ -40,6 +40,9 @@ std::string_view broken_domain_rule(std::string_view name) {
 }  // namespace
 
 core::Result<DomainRoute> parse_domain_route(std::string_view text) {
+  if (text.contains(','))
+    return core::fail(core::Errc::invalid,
+                      "write several domains as a list, such as [a.example.com, b.example.com]");
   const core::UrlParts parts = core::split_url(text);
   if (!parts.scheme.empty() || parts.user) {
     return core::fail(core::Errc::invalid, "write DOMAIN:PORT, and not a URL");

@@ -32,7 +32,12 @@ std::string restored_setting_text(const ApiJson& value) {
 
 ports::Task<core::Result<void>> compare_settings(AdminClient& client, RestoreStep& step) {
   CO_TRY(const auto reply, co_await client.get<IgnoredFields>(step.target));
-  const ApiJson& present = reply.json;
+  ApiJson present = reply.json;
+  // Only a grace that an operator has set applies to compose stacks too.
+  if (present.contains("compose_stop_grace") &&
+      present["compose_stop_grace"] != present["stop_grace"]) {
+    present["stop_grace"] = container::kDefaultGraceText;
+  }
   for (const auto& [name, value] : step.body.items()) {
     const std::string now = restored_setting_text(present.value(name, ApiJson("-")));
     const std::string then = restored_setting_text(value);

@@ -127,6 +127,7 @@ TEST(DomainRouteTest, OrdinarySpellingsAreReadAndOthersNameTheirRule) {
   EXPECT_EQ(parse_domain_route("xn--bcher-kva.example"), DomainRoute{"xn--bcher-kva.example"});
   const Texts rules{{"https://a.test", "not a URL"},
                     {"*.a.test", "wildcards"},
+                    {"a.test,b.test", "as a list"},
                     {"bücher.test", "xn--"},
                     {"localhost:80", "full domain"},
                     {"10.0.0.1", "IP address"},
@@ -173,6 +174,7 @@ TEST_F(HttpsTest, SettingsThatCouldEscapeAFileOrAPathAreRefused) {
                                            {.acme_ca = "text"},
                                            {.image = "a\"\n    privileged: true"},
                                            {.trusted_proxies = {"lb.test"}},
+                                           {.trusted_proxies = {"12345::"}},
                                            {.trusted_proxies = {"1:2"}}};
   for (const HttpsSettings& settings : invalid) EXPECT_EQ(set(settings), Verdict::invalid);
 }
@@ -205,6 +207,14 @@ TEST_F(HttpsTest, ACertificateIsRenewedAfterTwoThirdsOfItsLifetimeOrForAnotherCa
   settings_.acme_directory = "https://ca.test/directory";
   set(settings_);
   EXPECT_EQ(run_for(kHourLength, End::issued).size(), 1U);
+}
+
+TEST_F(HttpsTest, ACorrectedCaFileEndsTheBackoff) {
+  deploy({kShop});
+  ASSERT_EQ(run_for(kMinuteLength, End::failed).size(), 1U);
+  settings_.acme_ca = "-----BEGIN CERTIFICATE-----";
+  set(settings_);
+  EXPECT_EQ(run_for(kMinuteLength, End::issued).size(), 1U);
 }
 
 TEST_F(HttpsTest, FailuresStayBelowFiveAnHourEvenIfAnOperatorKeepsRetrying) {
@@ -286,7 +296,9 @@ TEST(DomainCheckTest, TheWorstAddressDecides) {
   EXPECT_EQ(judge_domain("d", {good}), kGood);
   EXPECT_EQ(judge_domain("d", {good, {"b", closed}, {"c", other_server}}),
             (DomainCheck{DomainCheck::Result::wrong_dns,
-                         "d has the address c, which is not this cluster's", true}));
+                         "d has the address c, which is not this cluster's", false}));
+  EXPECT_FALSE(judge_domain("d", {good, {"b", closed}}).is_reachable);
+  EXPECT_TRUE(judge_domain("d", {good, {"b", this_cluster, false}}).is_reachable);
   EXPECT_THAT(judge_domain("d", {{"a", this_cluster, false}}).text,
               HasSubstr("port 443 is closed"));
 }

@@ -54,13 +54,13 @@ def test_turning_https_on_is_refused_while_a_port_is_taken_and_changes_nothing(c
     wait_for("the server", lambda: ":443 " in b.host.run("ss", "-ltn"))
     assert re.search(r"needs port 443/tcp on every node, but busybox .* on node b", cluster.enable(status=1))
     server.kill()
-    assert "not served until you run `clouduler https enable`" in cluster.up("old", {"web": site(f"old.{ZONE}", ports=["80:8080"])})
+    assert "not served while HTTPS is off" in cluster.up("old", {"web": site(f"old.{ZONE}", ports=["80:8080"])})
     assert "service old.web publishes port 80" in cluster.enable(status=1)
     assert "invalid email 'nobody'" in cluster.cli("https", "enable", "--email", "nobody", status=2)
     cluster.cli("stack", "rm", "old", "--wait")
     assert cluster.first.get("/v1/stacks")["stacks"] == []
     assert "8423" not in b.host.run("ss", "-ltn")
-    assert b.host.run("ls", "/run/clouduler-https") == ""
+    assert "clouduler-https" not in b.host.run("ls", "/run")
 
 
 def test_every_node_serves_each_domain_with_one_shared_certificate(sites):
@@ -101,8 +101,9 @@ def test_a_taken_or_invalid_domain_and_the_proxys_ports_are_refused(sites):
     assert "wildcards are not supported" in sites.up("thief", {"web": site(f"*.{ZONE}")}, status=2)
     assert "which the cluster's HTTPS proxy has" in sites.up("thief", {"web": site([], ports=["443:8080"])}, status=2)
     assert "must be on a cluster network" in sites.up("thief", {"web": site(f"host.{ZONE}", network_mode="host")}, status=2)
-    for command in "rm", "rollback":
+    for command in "rm", "rollback", "stop":
         assert "is the cluster's HTTPS proxy" in sites.cli("stack", command, "clouduler-https", status=1)
+    assert "is the cluster's HTTPS proxy" in sites.cli("service", "scale", "clouduler-https.proxy=1", status=1)
 
 
 def test_labels_work_but_reach_neither_another_stack_nor_the_host(sites):
@@ -169,6 +170,21 @@ def test_wrong_dns_and_a_closed_port_are_problems_and_cause_no_order(sites):
     other.kill()
     sites.cli("stack", "rm", "lost")
     wait_for("the problems to end", lambda: not any(one.startswith("domain-") for one in sites.problems()))
+
+
+def test_an_order_waits_while_one_address_is_that_of_a_drained_node(sites):
+    orders, domain = sites.pebble.orders(), sites.domain("late")
+    sites.cli("node", "drain", "c")
+    wait_for("the proxy to stop", lambda: ":80 " not in sites.nodes["c"].host.run("ss", "-ltn"))
+    sites.up("late", {"web": site(domain + ":8080")})
+    wait_for("the problem", lambda: f"domain-port:{domain}" in sites.problems())
+    assert "the node which is down or drained" in sites.cli("https", "status")
+    time.sleep(3)  # The leader looks for due orders every second.
+    assert sites.pebble.orders() == orders
+    sites.cli("node", "activate", "c")
+    sites.browser.wait(sites.addresses[2], domain)
+    assert sites.pebble.orders() == orders + 1
+    sites.cli("stack", "rm", "late")
 
 
 def test_an_own_certificate_replaces_orders_and_no_viewer_reads_a_key(sites):
@@ -274,7 +290,7 @@ def test_a_renewal_fails_no_request_and_a_failed_one_keeps_the_certificate(sites
         wait_for("the new CA's certificate and its renewal", lambda: serials.add(sites.browser.serial(address, SHOP)) or len(serials) == 3)
         brief.process.kill()
         serial = sites.browser.serial(address, SHOP)
-        wait_for("the failure", lambda: f"cannot renew the certificate of {SHOP}: lego failed" in sites.problems().get(
+        wait_for("the failure", lambda: f"cannot renew the certificate of {SHOP}: lego failed: check --acme-directory" in sites.problems().get(
             f"domain-certificate:{SHOP}", ""))
         assert sites.browser.serial(address, SHOP) == serial
         assert load.failures(start) == []

@@ -70,6 +70,17 @@ TEST_F(ClusterRestorerTest, ARestoreContinuesAfterEachLostResponse) {
   EXPECT_EQ(describe(compared()), "items that already match the backup: 4\n");
 }
 
+TEST_F(ClusterRestorerTest, TheDefaultGraceDiffersOnlyFromOneThatWasSet) {
+  backup.failover = {{"stop_grace", "30s"}};
+  EXPECT_THAT(describe(compared()), testing::Not(testing::HasSubstr("settings")));
+  backup.failover[container::kExplicitGraceKey] = "true";
+  EXPECT_THAT(describe(compared()), testing::HasSubstr("stop_grace: default -> 30s"));
+  ASSERT_TRUE(channel->run(restorer.apply(compared())));
+  EXPECT_FALSE(changes_anything(compared()));
+  backup.failover.erase(container::kExplicitGraceKey);
+  EXPECT_THAT(describe(compared()), testing::HasSubstr("stop_grace: 30s -> default"));
+}
+
 TEST_F(ClusterRestorerTest, TheDifferenceOfASecretIsNotShown) {
   ASSERT_TRUE(channel->run(restorer.apply(compared())));
   backup.configs["motd"] = "bye";

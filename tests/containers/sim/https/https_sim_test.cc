@@ -154,6 +154,19 @@ TEST_F(HttpsSimTest, WrongDnsIsAProblemAndItsRepairLeadsToAnOrder) {
   EXPECT_TRUE(world_.run_until([&] { return all_have_certificate() && problems(3).empty(); }, 15s));
 }
 
+TEST_F(HttpsSimTest, ARenewalWaitsForADomainThatBrokeAfterItsLastCheck) {
+  internet_.lifetime_ms = 6 * 60'000;
+  deploy_site();
+  ASSERT_TRUE(wait([&] { return all_have_certificate(); }));
+  const std::string first = certificate(1);
+  world_.run_for(4min - 5s);
+  internet_.domains.clear();
+  world_.run_for(1min);
+  EXPECT_EQ(internet_.orders.size(), 1U);
+  internet_.domains = {kShop};
+  EXPECT_TRUE(world_.run_until([&] { return certificate(1) != first; }, 15s));
+}
+
 TEST_F(HttpsSimTest, TheAddressLeavesAFailedHolderAndALateCallIsCorrected) {
   deploy_site();
   ASSERT_TRUE(wait([&] { return !internet_.address.empty(); }));

@@ -7,6 +7,7 @@
 #include "containers/model/network/network_settings.h"
 #include "containers/service/api/discovery/documents.h"
 #include "containers/service/api/discovery/label_text.h"
+#include "containers/service/api/discovery/traefik_definitions.h"
 #include "containers/service/api/discovery/traefik_labels.h"
 
 namespace drivers {
@@ -35,7 +36,8 @@ std::vector<discovery::Warning> proxy_warnings(const container::State& state,
   for (const discovery::Service& service : catalog.services()) {
     if (service.key.stack != stack) continue;
     if (!is_on && !service.spec->domains.empty()) {
-      catalog.warn(service.key, "its domain is not served until you run `clouduler https enable`");
+      catalog.warn(service.key,
+                   "its domain is not served while HTTPS is off; see `clouduler https enable`");
     } else if (is_on && service.spec->domains.empty() &&
                discovery::read_traefik_labels(*service.spec).is_enabled) {
       catalog.warn(service.key,
@@ -96,10 +98,13 @@ std::vector<std::string> discovery_warnings(const container::State& state, const
 
 core::Result<void> check_proxy_labels(const container::State& state, const std::string& stack,
                                       const container::StackSpec& spec) {
-  for (const discovery::Warning& warning : proxy_warnings(state, stack, &spec)) {
-    if (warning.is_error && warning.stack == stack) {
-      return core::fail(core::Errc::invalid, warning.text);
-    }
+  discovery::Catalog catalog(state, "", stack, &spec);
+  catalog.use_for_proxy();
+  for (const discovery::Service& service : catalog.services()) {
+    if (service.key.stack == stack) discovery::traefik_definitions(catalog, service);
+  }
+  for (const discovery::Warning& warning : catalog.warnings()) {
+    if (warning.is_error) return core::fail(core::Errc::invalid, warning.text);
   }
   return {};
 }

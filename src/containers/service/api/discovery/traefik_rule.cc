@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/core/encoding/ascii.h"
-#include "containers/model/network/ipv4.h"
+#include "containers/model/compose/syntax/address.h"
 #include "containers/service/api/discovery/label_text.h"
 
 namespace drivers::discovery {
@@ -47,9 +47,9 @@ std::string broken_matcher_rule(const RuleMatcher& matcher,
     return re2::RE2(last, re2::RE2::Quiet).ok() ? "" : "has an invalid regular expression";
   }
   if (matcher.name.starts_with("Path") && !last.starts_with('/')) return "must start with /";
-  const bool is_address =
-      container::parse_ipv4(last) || container::parse_subnet(last) || last.contains(':');
-  return matcher.name == "ClientIP" && !is_address ? "needs an IP address or a range" : "";
+  const bool lacks_address =
+      matcher.name == "ClientIP" && !container::compose::is_address_or_range(last);
+  return lacks_address ? "needs an IP address or a range" : "";
 }
 
 /// The rule is a Go expression.

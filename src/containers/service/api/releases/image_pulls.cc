@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "containers/model/https/proxy_stack.h"
 #include "containers/model/spec/parts.h"
 #include "containers/service/api/names.h"
 #include "containers/service/task_group.h"
@@ -33,15 +34,17 @@ std::optional<core::NodeId> find_node_in(const Responses& responses, const Image
   return std::nullopt;
 }
 
-const char* remedy_for(const std::string& image) {
+const char* remedy_for(const std::string& stack, const std::string& image) {
+  if (stack == container::kProxyStack)
+    return ". Check --proxy-image and `clouduler registry login`";
   if (image.starts_with(container::kSentImagePrefix)) return "";  // The node's error has one.
   return ". Check the image name, the registry and `clouduler registry login`. To send an image "
          "that exists only in your local Docker, deploy with --send-images";
 }
 
 /// The outcome so far. Removes from `needs` those that are met.
-Result<PullOutcome> evaluate(const container::State& state, const Responses& responses,
-                             std::vector<ImageNeed>& needs) {
+Result<PullOutcome> evaluate(const container::State& state, const std::string& stack,
+                             const Responses& responses, std::vector<ImageNeed>& needs) {
   std::erase_if(needs, [&responses](const ImageNeed& need) {
     return find_node_in(responses, need, PullState::present).has_value();
   });
@@ -63,7 +66,7 @@ Result<PullOutcome> evaluate(const container::State& state, const Responses& res
           core::Errc::conflict,
           fmt::format("the stack was not changed, because node {} cannot get image {}: {}{}",
                       node_name(state, node), image,
-                      responses.at(Target(need.request, node))->error, remedy_for(image)));
+                      responses.at(Target(need.request, node))->error, remedy_for(stack, image)));
     }
   }
   return outcome;
@@ -72,7 +75,8 @@ Result<PullOutcome> evaluate(const container::State& state, const Responses& res
 }  // namespace
 
 Task<Result<PullOutcome>> pull_images(ContainerService& service, const ports::Timers& timers,
-                                      std::vector<ImageNeed> needs, core::Time deadline) {
+                                      std::string stack, std::vector<ImageNeed> needs,
+                                      core::Time deadline) {
   const ports::asio::any_io_executor executor = co_await ports::asio::this_coro::executor;
   Responses responses;
   for (const ImageNeed& need : needs) {
@@ -88,7 +92,7 @@ Task<Result<PullOutcome>> pull_images(ContainerService& service, const ports::Ti
     }
     const auto polled = co_await polls.results();
     for (const auto& [target, status] : polled) responses[target] = status;
-    auto outcome = evaluate(*service.view(), responses, needs);
+    auto outcome = evaluate(*service.view(), stack, responses, needs);
     if (!outcome || outcome->pending.empty() || timers.now() >= deadline) co_return outcome;
   }
 }

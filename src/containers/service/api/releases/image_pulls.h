@@ -18,7 +18,7 @@ struct PullOutcome {
 /// Has the nodes pull the images concurrently, and waits until all needs are met or `deadline` has
 /// passed. Fails with `conflict` as soon as one need cannot be met.
 ports::Task<core::Result<PullOutcome>> pull_images(ContainerService& service,
-                                                   const ports::Timers& timers,
+                                                   const ports::Timers& timers, std::string stack,
                                                    std::vector<container::ImageNeed> needs,
                                                    core::Time deadline);
 

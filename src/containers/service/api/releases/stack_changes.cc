@@ -175,9 +175,9 @@ ports::Task<core::Result<api::DeployForecast>> preview_services(const ApiCall& c
     return image_request(one.second).mode != container::PullMode::never ||
            std::ranges::count(unbuilt, one.first) > 0;
   });
-  auto checking =
-      pull_images(call.service, call.timers, images_needed(*view, draft.command.name, local),
-                  call.timers.now() + kDefaultPullWait);
+  auto checking = pull_images(call.service, call.timers, draft.command.name,
+                              images_needed(*view, draft.command.name, local),
+                              call.timers.now() + kDefaultPullWait);
   CO_TRY(const PullOutcome checked, co_await std::move(checking));
   draft.warnings.insert(draft.warnings.end(), checked.warnings.begin(), checked.warnings.end());
   api::Survival survival =
@@ -266,7 +266,7 @@ DeployTask pull_and_propose(const ApiCall& call, const api::Deploy& asked, Deplo
     const auto settled = co_await settle_deploy(call, view, draft.command, false);
     if (!settled) co_return std::unexpected(settled.error());
   }
-  auto pulling = pull_images(call.service, call.timers,
+  auto pulling = pull_images(call.service, call.timers, name,
                              images_needed(*call.service.view(), name, draft.command.spec),
                              call.timers.now() + pull_wait.value_or(kDefaultPullWait));
   CO_TRY(const PullOutcome pulls, co_await std::move(pulling));
@@ -395,6 +395,7 @@ ports::Task<core::Result<api::ServiceScaled>> scale_service(ApiCall& call, api::
   CO_TRY(const ServiceAddress id, read_service_id(call.name));
   CO_TRY_VOID(
       call.service.view()->cluster.require(container::feature::kOperations.named("scaling")));
+  CO_TRY_VOID(check_not_proxy(*call.service.view(), id.stack));
   for (int attempt = 1;; ++attempt) {
     CO_TRY(container::ScalePlan plan,
            plan_scale(*call.service.view(), id.stack, id.service, request.replicas));

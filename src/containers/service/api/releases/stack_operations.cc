@@ -35,6 +35,7 @@ ports::Task<core::Result<std::uint64_t>> propose_stopped(const ApiCall& call,
 
 ports::Task<core::Result<std::uint64_t>> stop_target(const ApiCall& call, ServiceAddress target) {
   CO_TRY_VOID(find_stoppable(*call.service.view(), target));
+  CO_TRY_VOID(check_not_proxy(*call.service.view(), target.stack));
   container::SetStopped command{.stack = target.stack, .service = target.service};
   co_return co_await propose_stopped(call, std::move(command));
 }

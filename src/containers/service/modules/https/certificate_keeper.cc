@@ -18,6 +18,7 @@ namespace {
 constexpr core::Time kCertificateTick = std::chrono::seconds(1);
 constexpr core::Time kGoodDomainInterval = std::chrono::minutes(1);
 constexpr core::Time kBadDomainInterval = std::chrono::seconds(5);
+constexpr core::Time kMaxCheckAgeForOrder = std::chrono::seconds(5);
 /// A proxy that is starting, or a restart of a daemon, should not become a problem.
 constexpr std::uint32_t kFailedChecksBeforeReport = 3;
 /// An issued certificate is worth keeping through an election or a short loss of the quorum.
@@ -62,6 +63,7 @@ Task<void> CertificateKeeper::take_step() {
                          codec_.make_account_key(), now_ms);
   } else if (const auto begin = plan_order(*view, store->certificates, now_ms);
              begin && obstacle_.empty() && !store->account_key.empty()) {
+    if (awaits_check(view->https, begin->domain)) co_return;
     ports::CertificateOrder request{view->https.settings, store->account_key, begin->domain};
     co_await order(*begin, std::move(request));
   } else if (const auto file =
@@ -69,6 +71,17 @@ Task<void> CertificateKeeper::take_step() {
     command = container::RemoveFile{*file, now_ms};
   }
   if (command) (void)co_await context_.service.propose(*command);
+}
+
+/// The stored check can be a minute old, so an order waits for a new one. If that keeps failing, it
+/// replaces the stored one, and plan_order() decides how long to wait.
+bool CertificateKeeper::awaits_check(const container::HttpsState& https,
+                                     const std::string& domain) {
+  if (!https.settings.checks_domains || !https.row_of(domain).check.is_reachable) return false;
+  Probe& probe = probes_[domain];
+  if (context_.timers.now() < probe.reachable_until) return false;
+  if (probe.failures == 0) probe.due = {};
+  return true;
 }
 
 Task<void> CertificateKeeper::order(container::BeginOrder begin, ports::CertificateOrder request) {
@@ -152,10 +165,11 @@ Task<void> CertificateKeeper::check(std::string domain) {
   const bool is_good = result.result == container::DomainCheck::Result::ok;
   Probe& probe = probes_[domain];
   probe.failures = is_good ? 0 : std::min(probe.failures + 1, kFailedChecksBeforeReport);
+  probe.reachable_until =
+      result.is_reachable ? context_.timers.now() + kMaxCheckAgeForOrder : core::Time{};
   probe.due = context_.timers.now() + (is_good ? kGoodDomainInterval : kBadDomainInterval);
   const container::StatePtr view = context_.service.view();
-  const auto row = view->https.domains.find(domain);
-  const bool is_known = row != view->https.domains.end() && row->second.check == result;
+  const bool is_known = view->https.row_of(domain).check == result;
   if (is_known || (!is_good && probe.failures < kFailedChecksBeforeReport)) co_return;
   const container::Command report = container::ReportDomain{
       view->lead.index, domain, std::move(result), context_.timers.wall_now()};

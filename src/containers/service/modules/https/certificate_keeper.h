@@ -25,11 +25,13 @@ class CertificateKeeper {
   struct Probe {
     core::Time due{};
     std::uint32_t failures = 0;
+    core::Time reachable_until{};  // Until then, an order may rely on this check.
   };
 
   bool is_leading() const;
   ports::Task<void> keep_ordering();
   ports::Task<void> take_step();
+  bool awaits_check(const container::HttpsState& https, const std::string& domain);
   ports::Task<void> order(container::BeginOrder begin, ports::CertificateOrder request);
   ports::Task<core::Result<void>> store(std::string pem, ports::CertificateOrder request);
   ports::Task<void> keep_checking();

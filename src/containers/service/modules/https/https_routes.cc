@@ -59,8 +59,7 @@ ports::Task<core::Result<void>> check_proxy_can_run(const ApiCall& call) {
 
 api::Domain describe_domain(const container::State& state, const CertificateStore& store,
                             const std::string& domain) {
-  const auto known = state.https.domains.find(domain);
-  const auto row = known == state.https.domains.end() ? container::DomainRow() : known->second;
+  const container::DomainRow row = state.https.row_of(domain);
   api::Domain one{};
   one.domain = domain;
   one.check = decltype(one.check)::kValues.at(static_cast<std::size_t>(row.check.result));

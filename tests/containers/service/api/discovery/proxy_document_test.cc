@@ -161,6 +161,11 @@ TEST_F(ProxyDocumentTest, ARuleThatTraefikWouldDropFailsTheDeploy) {
                                  {"Header(`A`)", "a name and a value"},
                                  {"PathRegexp(`(`)", "regular expression"},
                                  {"ClientIP(`office`)", "an IP address"},
+                                 {"ClientIP(`10.0.0.1:80`)", "an IP address"},
+                                 {"ClientIP(`fd00:::1`)", "an IP address"},
+                                 {"ClientIP(`12345::`)", "an IP address"},
+                                 {"ClientIP(`fd00::/129`)", "an IP address"},
+                                 {"ClientIP(`10.0.0.0/33`)", "an IP address"},
                                  {"(Path(`/a`)", "expected )"},
                                  {"Path(`/a`) & Path(`/b`)", "expected && or ||"},
                                  {"Path(`/a`) &&", "at the end"}};
@@ -168,6 +173,7 @@ TEST_F(ProxyDocumentTest, ARuleThatTraefikWouldDropFailsTheDeploy) {
     EXPECT_THAT(refusal(kRouter + "r.rule", rule), HasSubstr(reason)) << rule;
   }
   for (const char* rule : {" pathprefix(`/a`)\n", R"(HOST("try.test") && !Query(`a`))",
+                           "ClientIP(`fd00::/8`)", "ClientIP(`::ffff:10.0.0.1`)",
                            "(Path(`/a`) ||\n  Method(`GET`)) && ClientIP(`10.0.0.0/8`)"}) {
     EXPECT_EQ(refusal(kRouter + "r.rule", rule), "") << rule;
   }
