@@ -290,8 +290,8 @@ def test_a_renewal_fails_no_request_and_a_failed_one_keeps_the_certificate(sites
         wait_for("the new CA's certificate and its renewal", lambda: serials.add(sites.browser.serial(address, SHOP)) or len(serials) == 3)
         brief.process.kill()
         serial = sites.browser.serial(address, SHOP)
-        wait_for("the failure", lambda: f"cannot renew the certificate of {SHOP}: lego failed: check --acme-directory" in sites.problems().get(
-            f"domain-certificate:{SHOP}", ""))
+        failure = f"cannot renew the certificate of {SHOP}: lego failed: check --acme-directory"
+        wait_for("the failure", lambda: failure in sites.problems().get(f"domain-certificate:{SHOP}", ""))
         assert sites.browser.serial(address, SHOP) == serial
         assert load.failures(start) == []
         connections.check()
