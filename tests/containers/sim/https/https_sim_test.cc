@@ -86,10 +86,21 @@ TEST_F(HttpsSimTest, OneOrderServesAllNodesThroughTheLossOfEach) {
 }
 
 TEST_F(HttpsSimTest, ARestartingDaemonNeverGivesItsProxyOlderRoutes) {
+  // Large entries cause a snapshot in which HTTPS is on, but has no certificate yet.
+  for (int i = 0; i < 12; ++i) {
+    propose(container::DeployStack{
+        .name = "large", .spec = {}, .source = std::string(500'000, '#'), .variables = {}});
+  }
+  world_.run_for(5s);
   deploy_site();
   ASSERT_TRUE(wait([&] { return all_have_certificate(); }));
   host(2).kill_daemon();
+  net_.set_isolated(core::NodeId{2}, true);
   host(2).start_daemon();
+  EXPECT_FALSE(world_.run_until([&] { return certificate(2).empty(); }, 3s));
+  EXPECT_TRUE(view(2)->https.settings.is_enabled);
+  EXPECT_THAT(view(2)->https.domains, IsEmpty());
+  net_.set_isolated(core::NodeId{2}, false);
   EXPECT_FALSE(world_.run_until([&] { return certificate(2).empty(); }, 20s));
 }
 
