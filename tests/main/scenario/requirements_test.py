@@ -6,7 +6,7 @@ import pytest
 from conftest import ROOT
 
 PAGES = ROOT / "docs/internals"
-RULE_COUNTS = {"S": 40, "P": 51, "C": 20, "Q": 70}
+RULE_COUNTS = {"S": 40, "P": 51, "C": 20, "Q": 73}
 TEST_NAME = r"`([\w.]+_test\.\w+::[\w.]+)`"
 TESTS_CELL = rf"(?:{TEST_NAME}(?:, {TEST_NAME})*(?:; |$))?(?:mutants `\w+`(?:, `\w+`)*)?"
 

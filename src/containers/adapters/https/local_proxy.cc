@@ -23,10 +23,12 @@ std::string proxy_file_path() {
   return std::string(container::kProxyDirectory) + "/" + kProxyFile;
 }
 
+bool provide_proxy_directory() {
+  return ::mkdir(container::kProxyDirectory, 0700) == 0 || errno == EEXIST;
+}
+
 core::Result<void> write_proxy_file(const std::string& document) {
-  if (::mkdir(container::kProxyDirectory, 0700) != 0 && errno != EEXIST) {
-    return disk_failure("cannot create", container::kProxyDirectory);
-  }
+  if (!provide_proxy_directory()) return disk_failure("cannot create", container::kProxyDirectory);
   // Each change of the file makes Traefik rebuild its routes.
   const auto present = read_file(proxy_file_path());
   if (present && *present == document) return {};
@@ -34,6 +36,10 @@ core::Result<void> write_proxy_file(const std::string& document) {
 }
 
 }  // namespace
+
+LocalProxy::LocalProxy() {
+  (void)provide_proxy_directory();  // configure() reports a failure.
+}
 
 core::Result<void> LocalProxy::remove_from_host() {
   return remove_file(proxy_file_path());

@@ -14,6 +14,9 @@ namespace adapters {
 /// forwards to the loopback address.
 class LocalProxy final : public ports::ProxyHost, private ports::HttpHandler {
  public:
+  /// Creates the empty directory. The proxy's container can start before the first configure().
+  LocalProxy();
+
   /// Removes the file with the keys from this machine.
   static core::Result<void> remove_from_host();
 

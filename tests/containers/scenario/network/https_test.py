@@ -60,7 +60,7 @@ def test_turning_https_on_is_refused_while_a_port_is_taken_and_changes_nothing(c
     cluster.cli("stack", "rm", "old", "--wait")
     assert cluster.first.get("/v1/stacks")["stacks"] == []
     assert "8423" not in b.host.run("ss", "-ltn")
-    assert "clouduler-https" not in b.host.run("ls", "/run")
+    assert b.host.run("ls", "-A", "/run/clouduler-https") == ""  # It must exist before a proxy can start.
 
 
 def test_every_node_serves_each_domain_with_one_shared_certificate(sites):

@@ -24,6 +24,10 @@ constexpr std::uint32_t kFailedChecksBeforeReport = 3;
 /// An issued certificate is worth keeping through an election or a short loss of the quorum.
 constexpr core::Time kStoreCertificateTimeout = std::chrono::minutes(10);
 
+bool relies_on_check(const container::HttpsState& https, const std::string& domain) {
+  return https.settings.checks_domains && https.row_of(domain).check.is_reachable;
+}
+
 }  // namespace
 
 Task<void> CertificateKeeper::run() {
@@ -63,7 +67,15 @@ Task<void> CertificateKeeper::take_step() {
                          codec_.make_account_key(), now_ms);
   } else if (const auto begin = plan_order(*view, store->certificates, now_ms);
              begin && obstacle_.empty() && !store->account_key.empty()) {
-    if (awaits_check(view->https, begin->domain)) co_return;
+    if (relies_on_check(view->https, begin->domain)) {
+      // The stored check can be a minute old, so the order waits for a new one. If that keeps
+      // failing, it replaces the stored one, and plan_order() decides how long to wait.
+      Probe& probe = probes_[begin->domain];
+      if (context_.timers.now() >= probe.reachable_until) {
+        if (probe.failures == 0) probe.due = {};
+        co_return;
+      }
+    }
     ports::CertificateOrder request{view->https.settings, store->account_key, begin->domain};
     co_await order(*begin, std::move(request));
   } else if (const auto file =
@@ -71,17 +83,6 @@ Task<void> CertificateKeeper::take_step() {
     command = container::RemoveFile{*file, now_ms};
   }
   if (command) (void)co_await context_.service.propose(*command);
-}
-
-/// The stored check can be a minute old, so an order waits for a new one. If that keeps failing, it
-/// replaces the stored one, and plan_order() decides how long to wait.
-bool CertificateKeeper::awaits_check(const container::HttpsState& https,
-                                     const std::string& domain) {
-  if (!https.settings.checks_domains || !https.row_of(domain).check.is_reachable) return false;
-  Probe& probe = probes_[domain];
-  if (context_.timers.now() < probe.reachable_until) return false;
-  if (probe.failures == 0) probe.due = {};
-  return true;
 }
 
 Task<void> CertificateKeeper::order(container::BeginOrder begin, ports::CertificateOrder request) {

@@ -31,7 +31,6 @@ class CertificateKeeper {
   bool is_leading() const;
   ports::Task<void> keep_ordering();
   ports::Task<void> take_step();
-  bool awaits_check(const container::HttpsState& https, const std::string& domain);
   ports::Task<void> order(container::BeginOrder begin, ports::CertificateOrder request);
   ports::Task<core::Result<void>> store(std::string pem, ports::CertificateOrder request);
   ports::Task<void> keep_checking();
