@@ -30,6 +30,17 @@ std::string brief_lego_error(std::string line) {
   return "check --acme-directory and --acme-ca: cannot " + line.substr(kNoDirectory.size());
 }
 
+/// lego 5 has other flags and account files. Debian's lego 4.9 reports its version as "dev".
+core::Result<void> check_lego_version(const RunOptions& options) {
+  static const re2::RE2 kVersion(R"(^lego version v?(\d+)\.)");
+  TRY(const ProgramResult result, run_program({"lego", "--version"}, options));
+  int major = 0;
+  if (!re2::RE2::PartialMatch(result.output, kVersion, &major) || major <= 4) return {};
+  return core::fail(core::Errc::unavailable,
+                    fmt::format("the leader has lego {}, which is not supported", major),
+                    "install lego 4 on every voter");
+}
+
 }  // namespace
 
 ports::Task<core::Result<void>> LegoClient::check_installed() {
@@ -61,6 +72,7 @@ core::Result<std::string> LegoClient::run_lego(const ports::CertificateOrder& or
   }
   TRY_VOID(replace_file(keys, settings.email + ".key", order.account_key, 0600));
   RunOptions options{.timeout = kLegoTimeout, .cancel = &is_ending_, .error_line = ErrorLine::last};
+  TRY_VOID(check_lego_version(options));
   if (!settings.acme_ca.empty()) {
     TRY_VOID(replace_file(directory_, "ca.pem", settings.acme_ca));
     options.variables.push_back(fmt::format("LEGO_CA_CERTIFICATES={}/ca.pem", directory_));

@@ -187,6 +187,20 @@ def test_an_order_waits_while_one_address_is_that_of_a_drained_node(sites):
     sites.cli("stack", "rm", "late")
 
 
+def test_an_unsupported_lego_is_named(sites):
+    orders, domain, newer = sites.pebble.orders(), sites.domain("newer"), sites.folder / "lego"
+    newer.write_text('#!/bin/sh\n[ "$*" = --version ] && echo "lego version 5.11.0 linux/amd64"\n')
+    newer.chmod(0o755)
+    with contextlib.ExitStack() as mounts:
+        for node in sites.nodes.values():
+            node.host.run("mount", "--bind", newer, "/usr/bin/lego")
+            mounts.callback(node.host.run, "umount", "--lazy", "/usr/bin/lego")
+        sites.up("newer", {"web": site(domain + ":8080")})
+        wait_for("the reason", lambda: "has lego 5, which is not supported; install lego 4" in sites.cli("https", "status"))
+    assert sites.pebble.orders() == orders
+    sites.cli("stack", "rm", "newer")
+
+
 def test_an_own_certificate_replaces_orders_and_no_viewer_reads_a_key(sites):
     orders, address = sites.pebble.orders(), sites.addresses[1]
     certificate, key = self_signed(sites.folder, "own", f"DNS:*.own.{ZONE}", days=5)
