@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <filesystem>
 
 #include "base/adapters/files/file.h"
@@ -19,6 +21,7 @@ namespace {
 
 /// Leaves time to store the certificate before another order may begin.
 constexpr core::Time kLegoTimeout = core::from_ms(container::kOrderTimeoutMs * 3 / 4);
+constexpr core::Time kLegoVersionTimeout = std::chrono::seconds(10);
 
 /// Removes the time, the domain and the challenge's token, so that the cause fits into a message.
 std::string brief_lego_error(std::string line) {
@@ -31,14 +34,14 @@ std::string brief_lego_error(std::string line) {
 }
 
 /// lego 5 has other flags and account files. Debian's lego 4.9 reports its version as "dev".
-core::Result<void> check_lego_version(const RunOptions& options) {
+core::Result<void> check_lego_version(const std::atomic<bool>& cancel) {
   static const re2::RE2 kVersion(R"(^lego version v?(\d+)\.)");
-  TRY(const ProgramResult result, run_program({"lego", "--version"}, options));
+  TRY(const ProgramResult result,
+      run_program({"lego", "--version"}, {.timeout = kLegoVersionTimeout, .cancel = &cancel}));
   int major = 0;
   if (!re2::RE2::PartialMatch(result.output, kVersion, &major) || major <= 4) return {};
   return core::fail(core::Errc::unavailable,
-                    fmt::format("the leader has lego {}, which is not supported", major),
-                    "install lego 4 on every voter");
+                    fmt::format("the leader has lego {}, but only lego 4 is supported", major));
 }
 
 }  // namespace
@@ -61,6 +64,7 @@ ports::Task<core::Result<std::string>> LegoClient::order(ports::CertificateOrder
 }
 
 core::Result<std::string> LegoClient::run_lego(const ports::CertificateOrder& order) const {
+  TRY_VOID(check_lego_version(is_ending_));
   const container::HttpsSettings& settings = order.settings;
   if (::mkdir(directory_.c_str(), 0700) != 0) return disk_failure("cannot create", directory_);
   std::string server(core::split_url(settings.acme_directory).address);
@@ -72,7 +76,6 @@ core::Result<std::string> LegoClient::run_lego(const ports::CertificateOrder& or
   }
   TRY_VOID(replace_file(keys, settings.email + ".key", order.account_key, 0600));
   RunOptions options{.timeout = kLegoTimeout, .cancel = &is_ending_, .error_line = ErrorLine::last};
-  TRY_VOID(check_lego_version(options));
   if (!settings.acme_ca.empty()) {
     TRY_VOID(replace_file(directory_, "ca.pem", settings.acme_ca));
     options.variables.push_back(fmt::format("LEGO_CA_CERTIFICATES={}/ca.pem", directory_));

@@ -196,7 +196,7 @@ def test_an_unsupported_lego_is_named(sites):
             node.host.run("mount", "--bind", newer, "/usr/bin/lego")
             mounts.callback(node.host.run, "umount", "--lazy", "/usr/bin/lego")
         sites.up("newer", {"web": site(domain + ":8080")})
-        wait_for("the reason", lambda: "has lego 5, which is not supported; install lego 4" in sites.cli("https", "status"))
+        wait_for("the reason", lambda: "has lego 5, but only lego 4 is supported" in sites.cli("https", "status"))
     assert sites.pebble.orders() == orders
     sites.cli("stack", "rm", "newer")
 
