@@ -100,7 +100,7 @@ launch() {
   # setsid forks only if it is a process group leader. A child of a script is not, so the PID stays the same.
   (cd "$dir" && exec setsid "$@") </dev/null >>"$dir/$name.log" 2>&1 &
   echo $! >"$dir/$name.pid"
-  disown  # Suppresses bash's job messages. watch_parts() reports exits.
+  disown -a  # Suppresses bash's job messages; watch_parts() reports exits. Without -a, it fails if the job has ended.
 }
 
 # wait_until NAME WHAT COMMAND...: retries COMMAND until it succeeds. Fails after 30 s, or if process NAME exits.
