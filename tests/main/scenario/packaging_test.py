@@ -146,9 +146,9 @@ def test_the_stream_failover_tutorial_works_as_written(trial):
 
 
 def test_a_trial_whose_node_cannot_start_fails(trial, tmp_path):
-    # As on a busy machine, the node has exited before the script disowns it.
-    (tmp_path / "slow.sh").write_text('disown() { sleep 0.3; builtin disown "$@"; }\n')
-    trial.env["BASH_ENV"] = str(tmp_path / "slow.sh")
+    # bash can drop the job of a process that exits at once, before the script disowns it. This makes it always so.
+    (tmp_path / "no-jobs.sh").write_text('disown() { builtin disown -a; builtin disown "$@"; }\n')
+    trial.env["BASH_ENV"] = str(tmp_path / "no-jobs.sh")
     trial.env["CLOUDULER_BINARY"] = shutil.which("false")
     failed = trial.call("start", "--first-port", str(trial.first_port))
     assert failed.returncode == 1 and "node 1 exited" in failed.stderr
