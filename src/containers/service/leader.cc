@@ -238,11 +238,14 @@ std::vector<Command> Leader::plan_handovers(const container::State& view, Lead& 
 std::optional<container::GroupChange> Leader::next_change() const {
   std::vector<container::GroupMember> members;
   const auto progress = ports_.consensus.progress();
+  const container::LeaderEvidence* evidence = pulse_.leading();
   for (const ports::Member& member : ports_.consensus.standing().members) {
     container::GroupMember known{.node = member.node, .is_voter = member.is_voter};
     for (const auto& one : progress) {
       if (one.node == member.node) known.behind = one.behind;
     }
+    const auto answered = evidence != nullptr ? evidence->majority({member.node}) : std::nullopt;
+    known.answers_beats = answered && ports_.timers.now() - *answered <= container::kRecent;
     members.push_back(known);
   }
   return plan_membership(*proposer_.view(), members, options_.node);

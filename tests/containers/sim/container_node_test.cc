@@ -141,6 +141,23 @@ TEST_F(ContainerNodeTest, ANodeThatWasRemovedAndIsElectedAllTheSameMakesWay) {
   EXPECT_TRUE(wait([&] { return !view(2)->nodes.at(NodeId{3}).is_reachable; }));
 }
 
+// Q47
+TEST_F(ContainerNodeTest, TwoVotersThatAreRemovedAtOnceBothLeaveTheGroup) {
+  start_all();
+  ASSERT_EQ(leader(), 1U);
+  const auto remove = [](ContainerHost& at, NodeId node) -> ports::Task<void> {
+    container::Command command = container::RemoveNode{.node = node};
+    EXPECT_TRUE(co_await at.daemon()->propose(std::move(command)));
+  };
+  for (const NodeId node : {NodeId{2}, NodeId{3}}) {
+    ports::spawn(world_.executor(NodeId{1}), remove(host(1), node));
+  }
+  ASSERT_TRUE(wait([&] { return host(1).consensus().standing().members.size() == 1; }));
+  host(2).cut_power();
+  host(3).cut_power();
+  EXPECT_TRUE(propose(container::SetDefaultDrive{.drive = "shared"}).holds());
+}
+
 // Q08.
 TEST_F(ContainerNodeTest, ADaemonThatIsRestartedAdoptsWhatRuns) {
   start_all();

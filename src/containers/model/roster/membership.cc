@@ -1,6 +1,7 @@
 #include "containers/model/roster/membership.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "containers/model/apply/generation.h"
 
@@ -17,19 +18,26 @@ class Membership {
     // Who adds voters comes before who takes them away, so that there are never fewer than needed.
     if (auto change = find_newcomer()) return change;
     if (auto change = find_promotion(true)) return change;
-    if (auto change = find_leaver([this](core::NodeId id) { return id != self_; })) return change;
-    return find_leaver([this](core::NodeId id) { return id == self_; });
+    const auto is_other = [this](core::NodeId id) { return id != self_; };
+    if (auto change = find_leaver(is_other, Removed::ignored)) return change;
+    // Otherwise two removed voters would each keep the other in the group.
+    if (auto change = find_leaver(is_other, Removed::counted)) return change;
+    return find_leaver(std::not_fn(is_other), Removed::ignored);
   }
 
  private:
+  /// Whether a change may rely on the vote of a removed node, which may be turned off at any time.
+  enum class Removed : std::uint8_t { ignored, counted };
+
   const NodeRow* row_of(core::NodeId id) const {
     const auto row = state_.nodes.find(id);
     return row == state_.nodes.end() ? nullptr : &row->second;
   }
 
-  bool answers(core::NodeId id) const {
-    const NodeRow* row = row_of(id);
-    return id == self_ || (row != nullptr && row->is_reachable);
+  bool answers(const GroupMember& member, Removed removed) const {
+    if (member.node == self_) return true;
+    const NodeRow* row = row_of(member.node);
+    return row != nullptr ? row->is_reachable : removed == Removed::counted && member.answers_beats;
   }
 
   /// A leader that was removed may be unable to say anything in the log, so that nobody is called
@@ -70,13 +78,13 @@ class Membership {
   }
 
   template <class May>
-  std::optional<GroupChange> find_leaver(May may) const {
+  std::optional<GroupChange> find_leaver(May may, Removed removed) const {
     for (const GroupMember& member : members_) {
       const NodeRow* row = row_of(member.node);
       const bool goes = row == nullptr;
       const bool loses_vote = member.is_voter && !goes && row->role == NodeRole::learner;
       if (!may(member.node) || (!goes && !loses_vote)) continue;
-      if (member.is_voter && !can_decide_without(member.node)) continue;
+      if (member.is_voter && !can_decide_without(member.node, removed)) continue;
       return GroupChange{goes ? GroupChange::Kind::remove : GroupChange::Kind::demote, member.node,
                          ""};
     }
@@ -84,13 +92,13 @@ class Membership {
   }
 
   /// Whether more than half of the voters that remain answer.
-  bool can_decide_without(core::NodeId node) const {
+  bool can_decide_without(core::NodeId node, Removed removed) const {
     std::size_t voters = 0;
     std::size_t answering = 0;
     for (const GroupMember& member : members_) {
       if (!member.is_voter || member.node == node) continue;
       voters += 1;
-      answering += answers(member.node) ? 1 : 0;
+      answering += answers(member, removed) ? 1 : 0;
     }
     return 2 * answering > voters;
   }

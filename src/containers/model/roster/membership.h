@@ -13,7 +13,8 @@ namespace container {
 struct GroupMember {
   core::NodeId node{};
   bool is_voter = false;
-  std::uint64_t behind = 0;  // Entries that its log is known to lack.
+  std::uint64_t behind = 0;    // Entries that its log is known to lack.
+  bool answers_beats = false;  // The only sign of life from a node that was removed.
   bool operator==(const GroupMember&) const = default;
 };
 

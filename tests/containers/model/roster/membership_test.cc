@@ -56,6 +56,32 @@ TEST(MembershipTest, NoVoteIsTakenThatWouldLeaveTooFewWhoAnswer) {
   EXPECT_EQ(plan_membership(world.state(), {kVoterA, kVoterB, kVoterC}, kA), std::nullopt);
 }
 
+// Q47
+TEST(MembershipTest, OfTwoRemovedVotersOneThatRespondsStaysUntilTheOtherIsGone) {
+  ContainerWorld world(3);
+  world.apply(RemoveNode{.node = kB});
+  world.apply(RemoveNode{.node = kC});
+  const GroupMember live_b{.node = kB, .is_voter = true, .answers_beats = true};
+  const GroupMember live_c{.node = kC, .is_voter = true, .answers_beats = true};
+  EXPECT_EQ(plan_membership(world.state(), {kVoterA, live_b, kVoterC}, kA),
+            (GroupChange{Kind::remove, kC, ""}));
+  EXPECT_EQ(plan_membership(world.state(), {kVoterA, kVoterB, live_c}, kA),
+            (GroupChange{Kind::remove, kB, ""}));
+  EXPECT_EQ(plan_membership(world.state(), {kVoterA, kVoterB, kVoterC}, kA), std::nullopt);
+}
+
+// Q47
+TEST(MembershipTest, AChangeReliesOnARemovedVoterOnlyIfNoOtherChangeIsPossible) {
+  ContainerWorld world(3);
+  world.apply(SetRole{.node = kB, .role = NodeRole::learner});
+  world.apply(RemoveNode{.node = kC});
+  const std::vector<GroupMember> members{
+      kVoterA, kVoterB, {.node = kC, .is_voter = true, .answers_beats = true}};
+  EXPECT_EQ(plan_membership(world.state(), members, kA), (GroupChange{Kind::remove, kC, ""}));
+  world.set_reachable(2, false);
+  EXPECT_EQ(plan_membership(world.state(), members, kA), (GroupChange{Kind::demote, kB, ""}));
+}
+
 TEST(MembershipTest, TheLeaderItselfGoesLast) {
   ContainerWorld world(3);
   world.apply(SetRole{.node = kC, .role = NodeRole::learner});
