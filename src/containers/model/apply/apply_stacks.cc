@@ -6,6 +6,7 @@
 #include "containers/model/apply/backup_change.h"
 #include "containers/model/apply/check_stack.h"
 #include "containers/model/network/allocation.h"
+#include "containers/model/network/deploy_choice.h"
 #include "containers/model/network/name_views.h"
 #include "containers/model/placement/claim_rules.h"
 #include "containers/model/placement/constraints.h"
@@ -323,11 +324,15 @@ Outcome apply_one(State& state, const DeployStack& command) {
     if (is_deployed(state, command)) return deploy_resolved(state, command);
     return {.verdict = Verdict::changed_since};
   }
-  // The proposer may have taken the spec from the history, or from a view before a volume moved.
+  // The proposer may have taken the spec from the history, or from a view before a volume moved or
+  // a network was created.
   VolumeTable volumes = state.volumes;
   edit_volumes(volumes, command.volumes, state.cluster.identity, next(state.applied));
   DeployStack resolved = command;
   resolve_volumes(volumes, resolved.name, resolved.spec);
+  if (state.cluster.supports(feature::kLateNetworkNames)) {
+    avoid_cluster_names(state, resolved.name, resolved.spec);
+  }
   Outcome outcome = deploy_resolved(state, resolved);
   if (outcome.holds() && mark_followed_binds(state, command.name, command.followed)) {
     outcome.verdict = Verdict::applied;

@@ -116,21 +116,6 @@ void keep_on_single_nodes(StackSpec& spec) {
   }
 }
 
-/// Renames each single-node network whose name Docker has for a cluster network, so that both can
-/// exist during a rolling update. The new name stays while any stack uses it.
-void avoid_cluster_names(const State& state, const std::string& stack, StackSpec& spec) {
-  if (!state.cluster.supports(feature::kComposeParity)) return;
-  for (auto& [key, network] : spec.networks) {
-    if (network.is_cluster) continue;
-    const std::string name = network_name(spec, stack, key);
-    const std::string other = name + ".single-node";
-    const auto row = state.network.networks.find(name);
-    const bool is_taken =
-        !network.is_external && row != state.network.networks.end() && row->second.has_compose_name;
-    if (is_taken || has_single_node_network(state, other)) network.name = other;
-  }
-}
-
 bool has_label_value(const StackSpec& spec, const std::string& value) {
   return std::ranges::any_of(spec.services, [&value](const auto& service) {
     return std::ranges::any_of(service.second.labels,
@@ -330,6 +315,19 @@ class PortModes {
 };
 
 }  // namespace
+
+void avoid_cluster_names(const State& state, const std::string& stack, StackSpec& spec) {
+  if (!state.cluster.supports(feature::kComposeParity)) return;
+  for (auto& [key, network] : spec.networks) {
+    if (network.is_cluster) continue;
+    const std::string name = network_name(spec, stack, key);
+    const std::string other = name + ".single-node";
+    const auto row = state.network.networks.find(name);
+    const bool is_taken =
+        !network.is_external && row != state.network.networks.end() && row->second.has_compose_name;
+    if (is_taken || has_single_node_network(state, other)) network.name = other;
+  }
+}
 
 NetworkChoice choose_network(const State& state, const std::string& stack, StackSpec& spec) {
   NetworkChoice choice;

@@ -18,4 +18,8 @@ struct NetworkChoice {
 /// spec is then the same as at earlier format levels. The function therefore never fails.
 NetworkChoice choose_network(const State& state, const std::string& stack, StackSpec& spec);
 
+/// Renames each single-node network whose name Docker has for a cluster network, so that both can
+/// exist during a rolling update. The new name stays while any stack uses it.
+void avoid_cluster_names(const State& state, const std::string& stack, StackSpec& spec);
+
 }  // namespace container

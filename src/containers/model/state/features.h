@@ -55,6 +55,8 @@ inline constexpr auto kOneGrace = since(11, "an explicit default grace period");
 inline constexpr auto kFullReports = since(11, "reporting full disks and crashes");
 /// A rollback applies the earlier source of an unmodified relative bind.
 inline constexpr auto kBindRollback = since(11, "rolling back a relative bind");
+/// Applying a DeployStack calls avoid_cluster_names().
+inline constexpr auto kLateNetworkNames = since(11, "renaming a single-node network");
 /// Read-only directories above compose::kMaxUploadBytes.
 inline constexpr auto kLargeUploads = since(11, "uploading more than 4 MiB of relative binds");
 /// State::notifications and its commands.

@@ -6,6 +6,7 @@
 #include "containers/model/network/address_layout.h"
 #include "containers/model/network/deploy_choice.h"
 #include "containers/model/reconcile/network_change.h"
+#include "containers/model/release/versions.h"
 #include "containers/model/spec/parts.h"
 #include "tests/containers/model/network/network_world.h"
 
@@ -25,6 +26,10 @@ class DockerNamesTest : public testing::Test {
     EXPECT_TRUE(world_.run(tests::deploying(stack, spec)).holds());
     const std::string name = network_name(spec, stack, "default");
     return spec.networks["default"].is_cluster ? bridge(name).name : name;
+  }
+
+  std::string deployed_name(const std::string& stack) const {
+    return network_name(world_.state().stacks.at(stack).spec, stack, "default");
   }
 
   NetworkSpec bridge(const std::string& name) const { return cluster_bridge(world_.state(), name); }
@@ -133,6 +138,27 @@ TEST_F(DockerNamesTest, ASingleNodeNetworkDoesNotTakeTheNameOfAClusterNetwork) {
   EXPECT_EQ(deploy("blog", named("common", true)), "common.single-node");
   enable(true);
   EXPECT_EQ(deploy("shop", named("common")), "common");
+}
+
+TEST_F(DockerNamesTest, ADeployAvoidsTheNameOfAClusterNetworkThatWasCreatedAfterItsPlan) {
+  StackSpec planned = tests::parsed_stack({tests::networked("web")});
+  planned.networks["default"] = named("common");
+  EXPECT_EQ(deploy("shop", named("common")), "common");
+  EXPECT_EQ(world_.run(tests::deploying("blog", planned)).verdict, cmdlog::Verdict::applied);
+  EXPECT_EQ(deployed_name("blog"), "common.single-node");
+  EXPECT_EQ(world_.run(tests::deploying("blog", planned)).verdict, cmdlog::Verdict::redundant);
+}
+
+TEST_F(DockerNamesTest, ARollbackAvoidsTheNameOfAClusterNetworkThatWasCreatedSince) {
+  enable(false);
+  EXPECT_EQ(deploy("blog", named("common")), "common");
+  deploy("blog", named("other"));
+  enable(true);
+  EXPECT_EQ(deploy("shop", named("common")), "common");
+  const auto rollback = plan_rollback(world_.state(), "blog", std::nullopt);
+  ASSERT_TRUE(rollback) << rollback.error().context;
+  world_.apply(*rollback);
+  EXPECT_EQ(deployed_name("blog"), "common.single-node");
 }
 
 }  // namespace docker_names_test
