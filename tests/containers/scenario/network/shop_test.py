@@ -32,11 +32,16 @@ SHOP = {
         "web": COMMON | {"depends_on": {"db": {"condition": "service_healthy"}}, "deploy": {"replicas": 3},
                          "healthcheck": {"test": ["CMD", "wget", "-qO-", "http://127.0.0.1/"], "interval": "1s"}},
         "db": COMMON | {"command": ["redis-server", "--dir", "/data", "--appendonly", "yes", "--appendfsync", "always",
-                                    "--protected-mode", "no"],
+                                    "--protected-mode", "no", "--latency-monitor-threshold", "200"],
                         "volumes": ["drive:shared/shop/db:/data"], "healthcheck": {"test": ["CMD", "redis-cli", "ping"], "interval": "1s"}},
     },
     "configs": {"nginx": {"content": NGINX_CONF.replace("$", "$$")}},
 }
+
+
+def slow_syncs(cluster):
+    """Unix times and milliseconds. Only the counter waits for the disk, so these tell a slow disk from a network fault."""
+    return (cluster.container("shop.db.1").exec("redis-cli latency history aof-fsync-always") or "").split()
 
 
 @pytest.mark.long
@@ -83,9 +88,9 @@ def test_the_shop_serves_through_power_offs_a_partition_and_restarts():
                 steady = counts.wait_steady()
                 node.power_on()
                 settle()
-                # Only the counter waits for the disk, so the pages tell a network fault from a slow sync.
-                assert counts.failures(steady) == [], (f"the return of {node.name} made requests fail at {counts.failures(steady)}; "
-                                                       f"pages failed at {pages.failures(steady)}")
+                assert counts.failures(steady) == [], (f"the return of {node.name} made requests fail; pages failed at "
+                                                       f"{pages.failures(steady)}; Redis's slow syncs: {slow_syncs(cluster)}; "
+                                                       f"counts failed at {counts.failures(steady)}")
 
             node, begun = cluster.container("shop.db.1").node, time.monotonic()
             with node.absent("cut"):
