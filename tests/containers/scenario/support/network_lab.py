@@ -190,13 +190,16 @@ class Load:
         self._request = (address, port, path, timeout_sec)
         self._stopped = threading.Event()
         self._requests = []
+        self._starting = threading.Lock()  # A thread can run before start() returns, but cannot be joined yet.
         self._thread = threading.Thread(target=self._run, args=(interval_sec,), daemon=True)
         self._thread.start()
 
     def _run(self, interval_sec):
         while not self._stopped.wait(interval_sec):
-            self._requests.append(threading.Thread(target=self._fetch))
-            self._requests[-1].start()
+            request = threading.Thread(target=self._fetch)
+            with self._starting:
+                request.start()
+                self._requests.append(request)
 
     def _fetch(self):
         start = time.monotonic()
@@ -204,10 +207,10 @@ class Load:
 
     def since(self, moment):
         """The results of the requests that started after `moment`, once all that have started so far are finished."""
-        now = time.monotonic()
-        for request in list(self._requests):
-            if request.ident:
-                request.join()
+        with self._starting:
+            now, started = time.monotonic(), list(self._requests)
+        for request in started:
+            request.join()
         return sorted((one for one in self.results if moment <= one[0] <= now), key=lambda one: one[0])
 
     def failures(self, moment):
