@@ -160,6 +160,19 @@ container::Texts kept_image_ids(const container::StackSpec& spec) {
   return ids;
 }
 
+/// Makes the nodes get the images of the changed services, and waits at most `wait` for that.
+ports::Task<core::Result<PullOutcome>> pull_needed_images(const ApiCall& call, std::string stack,
+                                                          const container::StackSpec& spec,
+                                                          core::Time wait) {
+  const container::StatePtr view = call.service.view();
+  // Comparing a service with the deployed one hashes its uploads.
+  const auto compare = [&] { return images_needed(*view, stack, spec); };
+  auto needs = co_await call.compute(compare);
+  auto pulling =
+      pull_images(call.service, call.timers, stack, std::move(needs), call.timers.now() + wait);
+  co_return co_await std::move(pulling);
+}
+
 /// The effect of pull_and_propose() on `draft`, as the `services` and `survival` of a dry run. It
 /// pulls nothing, so only a missing image with `pull_policy: never` is an error.
 ports::Task<core::Result<api::DeployForecast>> preview_services(const ApiCall& call,
@@ -175,9 +188,7 @@ ports::Task<core::Result<api::DeployForecast>> preview_services(const ApiCall& c
     return image_request(one.second).mode != container::PullMode::never ||
            std::ranges::count(unbuilt, one.first) > 0;
   });
-  auto checking = pull_images(call.service, call.timers, draft.command.name,
-                              images_needed(*view, draft.command.name, local),
-                              call.timers.now() + kDefaultPullWait);
+  auto checking = pull_needed_images(call, draft.command.name, local, kDefaultPullWait);
   CO_TRY(const PullOutcome checked, co_await std::move(checking));
   draft.warnings.insert(draft.warnings.end(), checked.warnings.begin(), checked.warnings.end());
   api::Survival survival =
@@ -266,9 +277,8 @@ DeployTask pull_and_propose(const ApiCall& call, const api::Deploy& asked, Deplo
     const auto settled = co_await settle_deploy(call, view, draft.command, false);
     if (!settled) co_return std::unexpected(settled.error());
   }
-  auto pulling = pull_images(call.service, call.timers, name,
-                             images_needed(*call.service.view(), name, draft.command.spec),
-                             call.timers.now() + pull_wait.value_or(kDefaultPullWait));
+  auto pulling =
+      pull_needed_images(call, name, draft.command.spec, pull_wait.value_or(kDefaultPullWait));
   CO_TRY(const PullOutcome pulls, co_await std::move(pulling));
   warnings.insert(warnings.end(), pulls.warnings.begin(), pulls.warnings.end());
   if (pull_wait && !pulls.pending.empty()) {
