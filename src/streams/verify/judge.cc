@@ -38,7 +38,7 @@ std::uint64_t Judgement::faults() const {
   return sum;
 }
 
-Judgement judge(const Ledger& ledger, const std::vector<Reading>& readings) {
+Judgement judge(const Ledger& ledger, const std::vector<Reading>& readings, Recovery recovery) {
   Judgement judgement;
   for (std::uint32_t stream = 0; stream < ledger.streams().size(); ++stream) {
     static const Reading kNothing{};
@@ -59,7 +59,7 @@ Judgement judge(const Ledger& ledger, const std::vector<Reading>& readings) {
   }
   for (const Life& life : ledger.lives()) {
     judgement.life_calls += life.history.size();
-    auto finding = judge_life(life.name + "/", life.history);
+    auto finding = judge_life(life.name + "/", life.history, recovery);
     if (finding) judgement.add(std::move(*finding));
   }
   return judgement;

@@ -77,7 +77,12 @@ struct Judgement {
 };
 constexpr std::size_t kShownFindings = 10;
 
+/// Whether `admin recover` may have run. It can undo a create, a delete or a trim that readers have
+/// seen, if that request was not acknowledged.
+enum class Recovery : std::uint8_t { none, possible };
+
 /// Compares what was sent with what was read. A stream without a final reading counts as empty.
-Judgement judge(const Ledger& ledger, const std::vector<Reading>& readings);
+Judgement judge(const Ledger& ledger, const std::vector<Reading>& readings,
+                Recovery recovery = Recovery::none);
 
 }  // namespace app::verify

@@ -48,7 +48,9 @@ bool is_about_existence(const Mismatch& mismatch) {
 
 class LifeJudge {
  public:
-  explicit LifeJudge(const History& history) : history_(history) { worlds_.add({}); }
+  LifeJudge(const History& history, Recovery recovery) : history_(history), recovery_(recovery) {
+    worlds_.add({});
+  }
 
   std::optional<Mismatch> judge(std::size_t& at) {
     for (const HistoryEvent& event : history_.events()) {
@@ -85,6 +87,7 @@ class LifeJudge {
       if (world.done.erase(call) == 0) {
         add_successors(world, call);
         wrong = step(world, call);
+        if (wrong && saw_undone_write(world, call)) wrong.reset();
       }
       if (!wrong) next.add(std::move(world));
       if (!why) why = std::move(wrong);
@@ -99,6 +102,22 @@ class LifeJudge {
     auto wrong = world.model.step(history_.call_of(call), history_.reply_to(call));
     if (wrong && !is_about_existence(*wrong)) earlier_.emplace(call, *wrong);
     return wrong;
+  }
+
+  /// Whether the read fits an attempt of an open write that got no response and was then undone.
+  bool saw_undone_write(const World& world, std::size_t read) const {
+    if (recovery_ == Recovery::none || history_.call_of(read).is_write()) return false;
+    return std::ranges::any_of(open_, [&](std::size_t other) {
+      const Call& write = history_.call_of(other);
+      const auto& reply = history_.reply_to(other);
+      const bool is_in_command_log =
+          write.verb == Verb::create || write.verb == Verb::remove || write.verb == Verb::trim;
+      const bool was_unanswered = !reply || reply->again || reply->is_unknown();
+      if (!is_in_command_log || !was_unanswered || world.done.contains(other)) return false;
+      LifeModel model = world.model;
+      return !model.step(write, std::nullopt) &&
+             !model.step(history_.call_of(read), history_.reply_to(read));
+    });
   }
 
   /// A read that was under way when its stream went is not blamed for having seen the stream.
@@ -151,6 +170,7 @@ class LifeJudge {
   }
 
   const History& history_;
+  const Recovery recovery_;
   Worlds worlds_;
   std::vector<std::size_t> open_;
   std::vector<std::size_t> lost_;
@@ -189,9 +209,10 @@ bool was_deleted(const History& history, std::size_t at, std::uint32_t record) {
 
 }  // namespace
 
-std::optional<Finding> judge_life(const std::string& name, const History& history) {
+std::optional<Finding> judge_life(const std::string& name, const History& history,
+                                  Recovery recovery) {
   std::size_t at = 0;
-  auto wrong = LifeJudge(history).judge(at);
+  auto wrong = LifeJudge(history, recovery).judge(at);
   if (!wrong) return std::nullopt;
   if (wrong->missing && shows_up_later(history, at, *wrong->missing)) wrong->fault = Fault::stale;
   if (wrong->stranger && was_deleted(history, at, *wrong->stranger)) {

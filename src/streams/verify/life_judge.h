@@ -13,6 +13,7 @@ namespace app::verify {
 /// reply, in which a server that keeps its promises gives all these replies. A call without a reply
 /// may be carried out at any later moment or never. None: there is one. Else the first reply that
 /// fits no order; what comes after it is not judged.
-std::optional<Finding> judge_life(const std::string& name, const History& history);
+std::optional<Finding> judge_life(const std::string& name, const History& history,
+                                  Recovery recovery = Recovery::none);
 
 }  // namespace app::verify

@@ -18,6 +18,7 @@ namespace {
 struct Recorded {
   std::string name;
   std::string expected;
+  std::string expected_with_recovery;
   History history;
 };
 
@@ -28,7 +29,11 @@ Recorded load(const std::filesystem::path& path) {
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with('#')) continue;
     if (line.starts_with("expect ")) {
-      recorded.expected = line.substr(7);
+      recorded.expected = recorded.expected_with_recovery = line.substr(7);
+      continue;
+    }
+    if (line == "good with recovery") {
+      recorded.expected_with_recovery = "good";
       continue;
     }
     const auto added = add_line(recorded.history, line);
@@ -51,6 +56,14 @@ TEST(HistoriesTest, EachIsJudgedAsItsFileSays) {
     const auto finding = judge_life("", recorded.history);
     EXPECT_EQ(finding ? name_of(finding->fault) : "good", recorded.expected)
         << recorded.name << ": " << (finding ? finding->what : "");
+  }
+}
+
+TEST(HistoriesTest, ARecoveryExcusesOnlyTheFilesThatSaySo) {
+  for (const Recorded& recorded : load_all()) {
+    const auto finding = judge_life("", recorded.history, Recovery::possible);
+    EXPECT_EQ(finding ? name_of(finding->fault) : "good", recorded.expected_with_recovery)
+        << recorded.name;
   }
 }
 

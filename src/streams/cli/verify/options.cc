@@ -31,6 +31,8 @@ std::vector<FlagSpec> verify_flags() {
       {"journal", "FILE", "",
        "Record all requests and responses in this new file, for a later --check"},
       {"check", "FILE", "", "Append nothing, and check the stored data against this journal"},
+      {"recovery", "", "",
+       "Allow `admin recover` to undo a create, delete or trim that was seen but not acknowledged"},
       {"keep", "", "", "Keep the test streams; they are also kept with --journal or after a fault"},
       {"json", "", "", "Print the report as one JSON object"},
       {"kafka", "", "",
@@ -52,7 +54,9 @@ core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
   options.endpoints.passes_over_503 = false;  // A judge hears all that it is told.
   TRY(const bool is_kafka, flags.on("kafka"));
   if (is_kafka) {
-    if (flags.is_set("lives")) return flags.refuse("lives", "cannot be combined with --kafka");
+    for (const char* name : {"lives", "recovery"}) {
+      if (flags.is_set(name)) return flags.refuse(name, "cannot be combined with --kafka");
+    }
     TRY(options.kafka, kafka_servers(flags));
     options.kafka->answer_within = kAnswerWithin;
   }
@@ -83,6 +87,7 @@ core::Result<VerifyOptions> parse_verify_options(const Flags& flags) {
       if (flags.is_set(name)) return flags.refuse(name, "cannot be combined with --check");
     }
   }
+  TRY(options.recovery, flags.on("recovery"));
   TRY(options.keep, flags.on("keep"));
   TRY(options.json, flags.on("json"));
   return options;

@@ -24,6 +24,7 @@ struct VerifyOptions {
   core::Time patience{};       // How long the node may be away.
   std::string journal;         // Write one here.
   std::string check;           // Judge this one instead of writing.
+  bool recovery = false;
   bool keep = false;
   bool json = false;
 };

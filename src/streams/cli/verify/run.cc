@@ -228,7 +228,8 @@ ports::Task<core::Result<Judgement>> verify(asio::any_io_executor executor, Run&
   if (!run.gave_up.empty()) {
     co_return core::fail(core::Errc::unavailable, "stopped without a verdict: " + run.gave_up);
   }
-  const Judgement judgement = judge(run.ledger, readings);
+  const Judgement judgement =
+      judge(run.ledger, readings, run.options.recovery ? Recovery::possible : Recovery::none);
   const bool keep = run.options.keep || !writes || run.journal.is_open() || !judgement.good();
   if (!keep) co_await delete_streams(client, run);
   co_return judgement;

@@ -89,7 +89,7 @@ class Load:
         self.nodes = [cluster.add(id, no_kafka=None, kafka_listen=address) for id, address in enumerate(addresses, 1)]
         self.supervisors = [supervise(node) for node in self.nodes]
         self.servers, self.journal = ",".join(addresses), cluster.dir / "journal"
-        self.http = cluster.verify("--rate", 50)
+        self.http = cluster.verify("--rate", 50, "--recovery")
         self.kafka = start_verify(self.servers, "--duration", 600, "--rate", 50, "--timeout", 180, "--journal", self.journal)
 
     def wait_for_progress(self):
