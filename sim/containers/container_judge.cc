@@ -60,8 +60,10 @@ std::vector<Writing> writings_of(ContainerHost& host, core::Time now) {
   std::vector<Writing> all;
   const std::vector<SimMachine::Span>& spans = host.machine().spans();
   std::map<std::pair<const SimMachine::Span*, std::string>, core::Time> fenced;
-  for (const SimDriveClient::Writes& one : host.drives().writes()) {
-    if (one.cut_off) fenced[{&spans[one.span], one.path}] = *one.cut_off;
+  for (const auto* uses : {&host.drives().writes(), &host.drives().reads()}) {
+    for (const SimDriveClient::Writes& one : *uses) {
+      if (one.cut_off) fenced[{&spans[one.span], one.path}] = *one.cut_off;
+    }
   }
   for (const SimMachine::Span& span : spans) {
     const container::Run run = container::from_labels(span.config.labels).run;

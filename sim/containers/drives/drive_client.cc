@@ -79,11 +79,10 @@ void SimDriveClient::add_new_writers() {
     const SimMachine::Span& span = machine_.spans()[known_spans_];
     for (const auto& bind : span.config.mounts) {
       for (const auto& [name, mount] : mounts_) {
-        if (bind.read_only || mount.root.empty() || !bind.source.starts_with(mount.root + "/")) {
-          continue;
-        }
-        writes_.push_back({known_spans_, name, bind.source, mount.client});
-        if (mount.is_managed && mount.client.empty()) writes_.back().cut_off = span.began;
+        if (mount.root.empty() || !bind.source.starts_with(mount.root + "/")) continue;
+        std::vector<Writes>& uses = bind.read_only ? reads_ : writes_;
+        uses.push_back({known_spans_, name, bind.source, mount.client});
+        if (mount.is_managed && mount.client.empty()) uses.back().cut_off = span.began;
       }
     }
   }
@@ -102,12 +101,20 @@ void SimDriveClient::advance() {
     one.last_landed = std::min(until, clean_at);
     one.is_dirty = until < clean_at;
   }
+  for (Writes& one : reads_) {
+    if (!one.cut_off) one.cut_off = fenced_at(one.drive, one.client);
+  }
   advanced_ = now;
 }
 
 const std::vector<SimDriveClient::Writes>& SimDriveClient::writes() {
   advance();
   return writes_;
+}
+
+const std::vector<SimDriveClient::Writes>& SimDriveClient::reads() {
+  advance();
+  return reads_;
 }
 
 void SimDriveClient::set_hung(const std::string& drive, bool is_hung) {

@@ -34,6 +34,8 @@ class SimDriveClient final : public ports::DriveMounts, public ports::StorageFen
   };
   /// As of now.
   const std::vector<Writes>& writes();
+  /// The read-only mounts, which write nothing but are cut off like the others.
+  const std::vector<Writes>& reads();
 
   /// Makes the daemon responsible for mounting the drive. Call it before the first start.
   void manage(const std::string& drive) { mounts_[drive].is_managed = true; }
@@ -78,6 +80,7 @@ class SimDriveClient final : public ports::DriveMounts, public ports::StorageFen
   SimStorageFence* storage_;
   mutable std::map<std::string, Mount> mounts_;  // statuses() stands for the probes.
   std::vector<Writes> writes_;
+  std::vector<Writes> reads_;
   std::size_t known_spans_ = 0;
   core::Time advanced_{};
   std::uint64_t last_nonce_ = 0;

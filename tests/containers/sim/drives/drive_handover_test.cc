@@ -160,6 +160,30 @@ TEST_F(DriveHandoverTest, AFenceWithdrawsEveryUserOfTheMountAndNoOtherInstance) 
   EXPECT_EQ(view()->instances.at(plain).epoch, epoch);
 }
 
+TEST_F(DriveHandoverTest, AFenceReleasesAGroupWhoseReaderStillRuns) {
+  start(FenceKind::client);
+  container::StackSpec stack;
+  stack.resolved = container::resolve_behavior({.has_failover_defaults = true});
+  container::ServiceSpec service = writer_spec();
+  service.labels[kGroupLabel] = "shop";
+  stack.services[service.name] = service;
+  service.name = "reader";
+  service.mounts.front().read_only = true;
+  stack.services[service.name] = service;
+  propose(container::DeployStack{.name = "shop", .spec = stack, .source = {}, .variables = {}});
+  world_.run_for(seconds(12));
+  const container::InstanceKey reader{"shop", "reader", 1};
+  ASSERT_EQ(node_of(reader), 2U);
+
+  const std::size_t started = starts();
+  host(2).machine().is_stuck = true;
+  hang(2);
+  EXPECT_TRUE(wait([&] { return starts() == started + 2; }));
+  EXPECT_EQ(fences(), 1U);
+  EXPECT_EQ(node_of(reader), node_of(kWriter));
+  EXPECT_EQ(view()->leaving.size(), 2U) << "the old containers still exist";
+}
+
 TEST_F(DriveHandoverTest, AnUnkillableWriterIsFencedOnEachOfItsDrives) {
   storage_.drives = {"second"};
   start_with_second_drive();
