@@ -61,7 +61,7 @@ std::vector<Writing> writings_of(ContainerHost& host, core::Time now) {
   const std::vector<SimMachine::Span>& spans = host.machine().spans();
   std::map<std::pair<const SimMachine::Span*, std::string>, core::Time> fenced;
   for (const auto* uses : {&host.drives().writes(), &host.drives().reads()}) {
-    for (const SimDriveClient::Writes& one : *uses) {
+    for (const SimDriveClient::Use& one : *uses) {
       if (one.cut_off) fenced[{&spans[one.span], one.path}] = *one.cut_off;
     }
   }
@@ -114,7 +114,7 @@ std::string find_late_write(const ContainerHosts& hosts, const std::string& driv
   };
   std::vector<Writer> all;
   for (const auto& host : hosts) {
-    for (const SimDriveClient::Writes& one : host->drives().writes()) {
+    for (const SimDriveClient::Use& one : host->drives().writes()) {
       if (one.drive != drive) continue;
       const SimMachine::Span& span = host->machine().spans()[one.span];
       all.push_back({container::from_labels(span.config.labels).run, &span, one.path + "/",

@@ -28,7 +28,7 @@ SimDriveClient::SimDriveClient(SimWorld& world, core::NodeId node, SimMachine& m
   };
   machine_.is_blocked = [this](std::size_t span) {
     add_new_writers();
-    return std::ranges::any_of(writes_, [&](const Writes& one) {
+    return std::ranges::any_of(writes_, [&](const Use& one) {
       if (one.span != span) return false;
       return mounts_[one.drive].client == one.client && state_of(one.drive) == DriveState::hung;
     });
@@ -80,7 +80,7 @@ void SimDriveClient::add_new_writers() {
     for (const auto& bind : span.config.mounts) {
       for (const auto& [name, mount] : mounts_) {
         if (mount.root.empty() || !bind.source.starts_with(mount.root + "/")) continue;
-        std::vector<Writes>& uses = bind.read_only ? reads_ : writes_;
+        std::vector<Use>& uses = bind.read_only ? reads_ : writes_;
         uses.push_back({known_spans_, name, bind.source, mount.client});
         if (mount.is_managed && mount.client.empty()) uses.back().cut_off = span.began;
       }
@@ -91,7 +91,7 @@ void SimDriveClient::add_new_writers() {
 void SimDriveClient::advance() {
   add_new_writers();
   const core::Time now = world_.now();
-  for (Writes& one : writes_) {
+  for (Use& one : writes_) {
     if (!one.is_dirty || one.cut_off) continue;
     one.cut_off = fenced_at(one.drive, one.client);
     const SimMachine::Span& span = machine_.spans()[one.span];
@@ -101,18 +101,18 @@ void SimDriveClient::advance() {
     one.last_landed = std::min(until, clean_at);
     one.is_dirty = until < clean_at;
   }
-  for (Writes& one : reads_) {
+  for (Use& one : reads_) {
     if (!one.cut_off) one.cut_off = fenced_at(one.drive, one.client);
   }
   advanced_ = now;
 }
 
-const std::vector<SimDriveClient::Writes>& SimDriveClient::writes() {
+const std::vector<SimDriveClient::Use>& SimDriveClient::writes() {
   advance();
   return writes_;
 }
 
-const std::vector<SimDriveClient::Writes>& SimDriveClient::reads() {
+const std::vector<SimDriveClient::Use>& SimDriveClient::reads() {
   advance();
   return reads_;
 }
@@ -131,7 +131,7 @@ void SimDriveClient::lose_mount(const std::string& drive) {
 
 void SimDriveClient::power_off() {
   advance();
-  for (Writes& one : writes_) one.is_dirty = false;
+  for (Use& one : writes_) one.is_dirty = false;
   for (auto& [name, mount] : mounts_) {
     mount.client.clear();
     mount.probed.reset();
@@ -150,7 +150,7 @@ Task<Result<void>> SimDriveClient::flush(std::string drive, std::vector<std::str
     co_return core::fail(Errc::unavailable, "Input/output error");
   }
   advance();
-  for (Writes& one : writes_) {
+  for (Use& one : writes_) {
     const auto is_its = [&](const std::string& path) {
       return one.path == mount.root + "/" + path;
     };

@@ -21,21 +21,21 @@ class SimDriveClient final : public ports::DriveMounts, public ports::StorageFen
   SimDriveClient(SimWorld& world, core::NodeId node, SimMachine& machine, SimHostFiles& files,
                  SimStorageFence* storage);
 
-  /// The writes of one container to one path. A container writes for as long as it runs.
-  struct Writes {
+  /// One container's use of one path. Unless its mount is read-only, it writes while it runs.
+  struct Use {
     std::size_t span = 0;  // In SimMachine::spans().
     std::string drive;
     std::string path;    // Absolute.
     std::string client;  // Of the mount that the container was started with.
     std::optional<core::Time> last_landed = std::nullopt;
-    /// When the storage began to reject them.
+    /// When the storage began to reject the client.
     std::optional<core::Time> cut_off = std::nullopt;
     bool is_dirty = true;
   };
   /// As of now.
-  const std::vector<Writes>& writes();
+  const std::vector<Use>& writes();
   /// The read-only mounts, which write nothing but are cut off like the others.
-  const std::vector<Writes>& reads();
+  const std::vector<Use>& reads();
 
   /// Makes the daemon responsible for mounting the drive. Call it before the first start.
   void manage(const std::string& drive) { mounts_[drive].is_managed = true; }
@@ -79,8 +79,8 @@ class SimDriveClient final : public ports::DriveMounts, public ports::StorageFen
   SimHostFiles& files_;
   SimStorageFence* storage_;
   mutable std::map<std::string, Mount> mounts_;  // statuses() stands for the probes.
-  std::vector<Writes> writes_;
-  std::vector<Writes> reads_;
+  std::vector<Use> writes_;
+  std::vector<Use> reads_;
   std::size_t known_spans_ = 0;
   core::Time advanced_{};
   std::uint64_t last_nonce_ = 0;

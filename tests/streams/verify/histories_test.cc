@@ -13,7 +13,7 @@ namespace {
 
 // Every file of tests/streams/verify/histories: comments, `expect VERDICT`, then the lines of a
 // history. The wrong ones are what the judge must notice, each as the kind it is; the right ones
-// what it must not mistake.
+// what it must not mistake. The line `good with recovery` marks one that `--recovery` accepts.
 
 struct Recorded {
   std::string name;
