@@ -11,9 +11,9 @@
 namespace app::verify {
 namespace {
 
-// Every file of tests/streams/verify/histories: comments, `expect VERDICT`, then the lines of a
-// history. The wrong ones are what the judge must notice, each as the kind it is; the right ones
-// what it must not mistake. The line `good with recovery` marks one that `--recovery` accepts.
+// Each file in tests/streams/verify/histories has comments, a line `expect VERDICT`, and a history.
+// The verdict is `good`, or the kind of fault that the judge must report. An optional line
+// `good with recovery` means that `verify --recovery` must accept the history.
 
 struct Recorded {
   std::string name;
