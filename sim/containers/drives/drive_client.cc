@@ -27,7 +27,7 @@ SimDriveClient::SimDriveClient(SimWorld& world, core::NodeId node, SimMachine& m
     return state_of(drive) == DriveState::mounted;
   };
   machine_.is_blocked = [this](std::size_t span) {
-    add_new_writers();
+    record_new_uses();
     return std::ranges::any_of(writes_, [&](const Use& one) {
       if (one.span != span) return false;
       return mounts_[one.drive].client == one.client && state_of(one.drive) == DriveState::hung;
@@ -74,7 +74,7 @@ container::DriveStatuses SimDriveClient::statuses() const {
 
 // ---- the cache ---------------------------------------------------------------------------------
 
-void SimDriveClient::add_new_writers() {
+void SimDriveClient::record_new_uses() {
   for (; known_spans_ < machine_.spans().size(); ++known_spans_) {
     const SimMachine::Span& span = machine_.spans()[known_spans_];
     for (const auto& bind : span.config.mounts) {
@@ -89,7 +89,7 @@ void SimDriveClient::add_new_writers() {
 }
 
 void SimDriveClient::advance() {
-  add_new_writers();
+  record_new_uses();
   const core::Time now = world_.now();
   for (Use& one : writes_) {
     if (!one.is_dirty || one.cut_off) continue;

@@ -71,7 +71,7 @@ class SimDriveClient final : public ports::DriveMounts, public ports::StorageFen
   std::optional<core::Time> fenced_at(const std::string& drive, const std::string& client) const;
   /// Lets the cache act up to now. Call it before anything changes that affects the cache.
   void advance();
-  void add_new_writers();
+  void record_new_uses();
 
   SimWorld& world_;
   const core::NodeId node_;
