@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/ports/concurrency.h"
@@ -16,6 +17,7 @@ namespace {
 
 // A node that has not confirmed within this time no longer holds up the stop.
 constexpr core::Time kConfirmTimeout = NetworkKeeper::kConfigureTimeout;
+constexpr core::Time kConfirmRetryPause = std::chrono::milliseconds(250);
 
 }  // namespace
 
@@ -82,12 +84,22 @@ Task<void> BalancerExit::await_nodes(container::StatePtr view) {
   while (awaited_ > 0) co_await answered_.wait();
 }
 
+/// Retries, because a node keeps balancing connections while its daemon restarts.
 Task<void> BalancerExit::ask(core::NodeId node, std::string name, core::Index index) {
   const BalancingRequest request{index};
-  const auto response = co_await requests_.call(node, request, kConfirmTimeout);
-  if (!response) {
+  const core::Time deadline = ports_.timers.now() + kConfirmTimeout;
+  for (;;) {
+    const auto response = co_await requests_.call(node, request, deadline - ports_.timers.now());
+    if (response) break;
+    const bool is_older_release = response.error().code == core::Errc::conflict;
+    if (!is_older_release) {
+      co_await ports_.timers.sleep_until(
+          std::min(ports_.timers.now() + kConfirmRetryPause, deadline));
+      if (ports_.timers.now() < deadline) continue;
+    }
     log_warning(fmt::format("stopping a container that node {} may still send connections to: {}",
                             name, response.error().context));
+    break;
   }
   awaited_ -= 1;
   answered_.notify_all();

@@ -232,7 +232,8 @@ def test_an_own_certificate_replaces_orders_and_no_viewer_reads_a_key(sites):
 def test_deploys_and_a_daemon_restart_fail_no_request_and_drop_no_connection(sites):
     node = sites.followers()[0]
     address = node.host.address
-    sites.first.put("/v1/settings/failover", {"fence_timeout": "15s", "node_timeout": "30s"})  # The defaults, which a restart fits into.
+    defaults = {"probe_interval": "5s", "fence_timeout": "15s", "node_timeout": "30s"}  # A restart fits into these.
+    sites.first.put("/v1/settings/failover", defaults)
     with (contextlib.closing(LiveConnections(sites.browser, address, LIVE)) as connections,
           HttpsLoad(sites.browser, address, SHOP, interval_sec=0.05) as load):
         start = load.wait_steady()

@@ -114,6 +114,34 @@ TEST_F(HttpsSimTest, ABackendStopsOnlyAfterASlowProxyHasDroppedIt) {
   EXPECT_LT(host(2).proxy.document.size(), with_both.size());
 }
 
+TEST_F(HttpsSimTest, ABackendStopsOnlyAfterARestartingDaemonHasUpdatedItsProxy) {
+  change_failover([](auto& settings) { settings = {}; });  // A restart fits into the defaults.
+  container::ServiceSpec& web = add("web", 1);
+  web.domains = {{.domain = kShop}};
+  web.replicas = 2;
+  start_stack(2);
+  world_.run_for(30s);
+  const std::string with_both = host(2).proxy.document;
+  host(2).kill_daemon();
+  world_.at(world_.now() + 6s, [this] { host(2).start_daemon(); });
+  web.replicas = 1;
+  start_stack(1);
+  EXPECT_LT(host(2).proxy.document.size(), with_both.size());
+}
+
+TEST_F(HttpsSimTest, ADaemonThatStaysDownDelaysAStopOnlyUntilTheTimeout) {
+  change_failover([](auto& settings) { settings = {}; });
+  add("web", 1).replicas = 2;
+  start_stack(2);
+  world_.run_for(30s);
+  host(2).kill_daemon();
+  stack_.services.at("web").replicas = 1;
+  const core::Time began = world_.now();
+  start_stack(1);
+  EXPECT_GE(world_.now() - began, 10s);
+  EXPECT_LT(world_.now() - began, 13s);
+}
+
 TEST_F(HttpsSimTest, ANewLeaderWaitsForTheOrderOfTheOldOne) {
   internet_.order_takes = 60s;
   deploy_site({kShop, "www.example.com"});
