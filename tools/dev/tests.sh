@@ -166,14 +166,15 @@ scenarios() {
 # Scenarios mostly wait for timeouts, so several run on each core.
 parallel_scenarios() { scenarios "$@" --numprocesses="${SCENARIO_WORKERS:-4}"; }
 
+can_test_real_ceph() { [ -z "$CLOUDULER_NO_TEST_HOSTS" ] && [ "$(system_name)" = debian-12 ]; }
+
 # It runs alone, because Ceph's short timeouts do not suit an overloaded machine.
 test_real_ceph() {
-  if [ -n "$CLOUDULER_NO_TEST_HOSTS" ] || [ "$(system_name)" != debian-12 ]; then
+  if ! can_test_real_ceph; then
     say "skipping the test on real Ceph, which needs test hosts and a package that was built on Debian 12"
     skipped=$((skipped + 1))
     return
   fi
-  need_storage_root debian-12
   if ! make_packages; then tally 0 0 1 "the package"; return; fi
   scenarios release tests/containers/scenario/storage/real_ceph_test.py -m long
 }
@@ -198,6 +199,7 @@ run_tests() {
       # A worker takes whole files, so that the cluster of a file starts only once.
       SCENARIO_WORKERS=${SCENARIO_WORKERS:-5} MEANWHILE=run_linters \
         parallel_scenarios release --dist loadfile --no-loadscope-reorder -m "not core and not variation and not long"
+      if can_test_real_ceph; then need_storage_root debian-12; fi  # It leaves a core to the linters.
       finish_background "format, linters and tidy"
       test_real_ceph ;;
     streams | containers)

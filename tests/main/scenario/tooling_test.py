@@ -241,6 +241,7 @@ def test_the_summary_names_the_steps_that_failed(tmp_path):
         unit_tests() { :; }
         run_linters() { echo a finding; return 1; }
         parallel_scenarios() { start_background "$MEANWHILE"; tally 7 1 1 scenarios; }
+        can_test_real_ceph() { false; }
         test_real_ceph() { tally 1 0 0 Ceph; }
         run_tests remaining"""
     done = run_with_test_steps(script, tmp_path)
