@@ -84,25 +84,28 @@ Task<void> BalancerExit::await_nodes(container::StatePtr view) {
   while (awaited_ > 0) co_await answered_.wait();
 }
 
-/// Retries, because a node keeps balancing connections while its daemon restarts.
 Task<void> BalancerExit::ask(core::NodeId node, std::string name, core::Index index) {
+  const auto confirmed = co_await confirm(node, index);
+  if (!confirmed) {
+    log_warning(fmt::format("stopping a container that node {} may still send connections to: {}",
+                            name, confirmed.error().context));
+  }
+  awaited_ -= 1;
+  answered_.notify_all();
+}
+
+/// Retries, because a node keeps balancing connections while its daemon restarts.
+Task<core::Result<void>> BalancerExit::confirm(core::NodeId node, core::Index index) {
   const BalancingRequest request{index};
   const core::Time deadline = ports_.timers.now() + kConfirmTimeout;
   for (;;) {
     const auto response = co_await requests_.call(node, request, deadline - ports_.timers.now());
-    if (response) break;
-    const bool is_older_release = response.error().code == core::Errc::conflict;
-    if (!is_older_release) {
-      co_await ports_.timers.sleep_until(
-          std::min(ports_.timers.now() + kConfirmRetryPause, deadline));
-      if (ports_.timers.now() < deadline) continue;
-    }
-    log_warning(fmt::format("stopping a container that node {} may still send connections to: {}",
-                            name, response.error().context));
-    break;
+    const bool is_older_release = !response && response.error().code == core::Errc::conflict;
+    if (response || is_older_release) co_return response;
+    co_await ports_.timers.sleep_until(
+        std::min(ports_.timers.now() + kConfirmRetryPause, deadline));
+    if (ports_.timers.now() >= deadline) co_return response;
   }
-  awaited_ -= 1;
-  answered_.notify_all();
 }
 
 }  // namespace drivers

@@ -46,6 +46,7 @@ class BalancerExit {
 
   ports::Task<void> await_nodes(container::StatePtr view);
   ports::Task<void> ask(core::NodeId node, std::string name, core::Index index);
+  ports::Task<core::Result<void>> confirm(core::NodeId node, core::Index index);
   std::optional<core::Time> release_due(const container::State& view);
 
   const ContainerNodePorts& ports_;
