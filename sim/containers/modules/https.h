@@ -56,6 +56,9 @@ class SimInternet final : public ports::CertificateCodec,
     return core::fail(core::Errc::invalid, "there is no PEM certificate");
   }
   std::string make_account_key() const override { return "account"; }
+  container::Certificate make_default_certificate(core::WallMs /*now_ms*/) const override {
+    return {.names = {}, .chain = "default", .key = ""};
+  }
   core::Result<std::string> thumbprint(const std::string& key) const override {
     if (key == make_account_key()) return "thumbprint";
     return core::fail(core::Errc::invalid, "not a P-256 key");

@@ -25,6 +25,9 @@ class CertificateCodec {
 
   virtual std::string make_account_key() const = 0;
 
+  /// A certificate that no client trusts, for connections to a name that has no other.
+  virtual container::Certificate make_default_certificate(core::WallMs now_ms) const = 0;
+
   /// The key's JWK thumbprint, with which a response to an ACME challenge ends.
   virtual core::Result<std::string> thumbprint(const std::string& account_key) const = 0;
 };

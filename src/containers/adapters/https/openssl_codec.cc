@@ -15,6 +15,7 @@
 #include "base/core/check.h"
 #include "base/core/encoding/ascii.h"
 #include "base/core/encoding/base64.h"
+#include "containers/adapters/identity/certificate.h"
 
 namespace adapters {
 namespace {
@@ -133,6 +134,16 @@ std::string OpensslCertificateCodec::make_account_key() const {
   const auto key = read_private_key(make_server_key());
   CHECK(key.has_value());
   return traditional_pem(key->get());
+}
+
+container::Certificate OpensslCertificateCodec::make_default_certificate(
+    core::WallMs now_ms) const {
+  const std::string key = make_server_key();
+  auto certificate = issue_server_certificate(make_server_authority(now_ms), key,
+                                              {"no-certificate.invalid"}, now_ms)
+                         .and_then([&](const std::string& chain) { return read(key + chain); });
+  CHECK(certificate.has_value());
+  return *std::move(certificate);
 }
 
 core::Result<std::string> OpensslCertificateCodec::thumbprint(

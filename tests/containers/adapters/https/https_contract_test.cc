@@ -50,6 +50,14 @@ TEST_P(CertificateCodecTest, OnlyAnAccountKeyHasAThumbprint) {
   EXPECT_FALSE(codec().thumbprint(make_private_key()));
 }
 
+TEST_F(CertificateCodecTest, TheDefaultCertificateIsForNoRealDomainWhateverTheClockShows) {
+  for (const core::WallMs now_ms : {core::WallMs{0}, kIssuedMs}) {
+    const auto made = real_.make_default_certificate(now_ms);
+    EXPECT_THAT(real_.read(made.key + made.chain).value().names,
+                ElementsAre("no-certificate.invalid"));
+  }
+}
+
 TEST_F(CertificateCodecTest, TheKeyFindsItsCertificateInAnyOrder) {
   EXPECT_EQ(real_.read("A comment\n" + ca_.certificate + leaf_ + leaf_ + key_).value().chain,
             leaf_ + ca_.certificate);

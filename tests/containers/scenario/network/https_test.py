@@ -4,6 +4,7 @@ import contextlib
 import hashlib
 import json
 import re
+import ssl
 import subprocess
 import time
 
@@ -35,6 +36,18 @@ def sites(cluster):
             cluster.browser.wait(address, domain)
         wait_for("the last certificate", lambda address=address: has_certificate(cluster, address, LIVE))
     return cluster
+
+
+@pytest.fixture(autouse=True)
+def daemon_logs(cluster):
+    """For the report of a failed test."""
+    yield
+    for node in cluster.nodes.values():
+        print(f"---- the daemon of {node.name}\n{node.output()[-2000:]}")
+
+
+def default_certificate(address):
+    return ssl.get_server_certificate((address, 443), timeout=10)
 
 
 def has_certificate(cluster, address, domain):
@@ -236,8 +249,9 @@ def test_deploys_and_a_daemon_restart_fail_no_request_and_drop_no_connection(sit
     sites.first.put("/v1/settings/failover", defaults)
     with (contextlib.closing(LiveConnections(sites.browser, address, LIVE)) as connections,
           HttpsLoad(sites.browser, address, SHOP, interval_sec=0.05) as load):
-        start = load.wait_steady()
+        start, certificate = load.wait_steady(), default_certificate(address)
         sites.up("shop", {"web": site(SHOP + ":8080", replicas=2, environment={"VERSION": "2"})})
+        assert default_certificate(address) == certificate, "Traefik generates a key on each reload, which delays the reload"
         for version in "3", "4":
             sites.up("shop", {"web": site(SHOP + ":8080", environment={"VERSION": version},
                                           deploy={"update_config": {"order": "start-first"}})})

@@ -23,6 +23,10 @@ ApiJson list_of(const std::string& item) {
   return ApiJson::array({item});
 }
 
+ApiJson certificate_json(const container::Certificate& certificate) {
+  return {{"certFile", certificate.chain}, {"keyFile", certificate.key}};
+}
+
 void add_own_definitions(ApiJson& http) {
   ApiJson& middlewares = http["middlewares"];
   // Traefik repeats only a request of which it has sent nothing.
@@ -99,6 +103,7 @@ std::string without_template_actions(std::string_view json) {
 
 std::string proxy_document(const container::State& state,
                            const container::Certificates& certificates,
+                           const container::Certificate& default_certificate,
                            std::set<core::NodeId> silent) {
   discovery::Catalog catalog(state, "");
   catalog.use_for_proxy(std::move(silent));
@@ -110,9 +115,11 @@ std::string proxy_document(const container::State& state,
   for (const auto& [domain, users] : domains) {
     const auto [secret, certificate] = choose_certificate(certificates, domain);
     if (certificate == nullptr || !added.insert(secret).second) continue;
-    document["tls"]["certificates"].push_back(
-        {{"certFile", certificate->chain}, {"keyFile", certificate->key}});
+    document["tls"]["certificates"].push_back(certificate_json(*certificate));
   }
+  // Without it, Traefik generates an RSA key on each reload, while handshakes and new routes wait.
+  document["tls"]["stores"]["default"]["defaultCertificate"] =
+      certificate_json(default_certificate);
   return without_template_actions(document.dump());
 }
 

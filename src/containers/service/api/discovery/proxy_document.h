@@ -12,6 +12,7 @@ namespace drivers {
 /// nodes are left out, unless their service has no others.
 std::string proxy_document(const container::State& state,
                            const container::Certificates& certificates,
+                           const container::Certificate& default_certificate,
                            std::set<core::NodeId> silent);
 
 }  // namespace drivers

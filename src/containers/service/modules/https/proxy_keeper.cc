@@ -32,7 +32,8 @@ ProxyKeeper::ProxyKeeper(const ModuleContext& context, ports::asio::any_io_execu
       worker_(std::move(worker)),
       network_(network),
       codec_(codec),
-      host_(host) {}
+      host_(host),
+      default_certificate_(codec.make_default_certificate(context.timers.wall_now())) {}
 
 Task<ProxyKeeper::Snapshot> ProxyKeeper::read_store(Snapshot before) const {
   co_return Snapshot{before.view,
@@ -71,11 +72,12 @@ Task<void> ProxyKeeper::run() {
 }
 
 Task<ProxyKeeper::Pass> ProxyKeeper::plan_pass(Snapshot now, std::set<core::NodeId> silent,
-                                               core::WallMs now_ms) {
+                                               core::WallMs now_ms) const {
   const CertificateStore& store = *now.store;
   Pass pass{"", https_problems(*now.view, store.certificates, now_ms)};
   if (!now.view->https.settings.is_enabled) co_return pass;
-  pass.document = proxy_document(*now.view, store.certificates, std::move(silent));
+  pass.document =
+      proxy_document(*now.view, store.certificates, default_certificate_, std::move(silent));
   for (const auto& [secret, why] : store.errors | std::views::take(kMaxUnreadableSecretProblems)) {
     add(pass.problems, container::problem::kHttpsSecret, secret,
         fmt::format("HTTPS cannot use the secret {}: {}", secret, why));

@@ -34,8 +34,8 @@ class ProxyKeeper {
     std::string document;
     cluster::Problems problems;
   };
-  static ports::Task<Pass> plan_pass(Snapshot now, std::set<core::NodeId> silent,
-                                     core::WallMs now_ms);
+  ports::Task<Pass> plan_pass(Snapshot now, std::set<core::NodeId> silent,
+                              core::WallMs now_ms) const;
   ports::Task<Snapshot> read_store(Snapshot before) const;
   ports::Task<void> configure(std::set<core::NodeId> silent);
 
@@ -44,6 +44,7 @@ class ProxyKeeper {
   NetworkKeeper& network_;
   const ports::CertificateCodec& codec_;
   ports::ProxyHost& host_;
+  const container::Certificate default_certificate_;
   std::shared_ptr<const CertificateStore> store_ = std::make_shared<CertificateStore>();
   cluster::Problems problems_;
 };

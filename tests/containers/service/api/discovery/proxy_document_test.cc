@@ -28,7 +28,7 @@ class ProxyDocumentTest : public DiscoveryTest {
   }
 
   ApiJson http(std::set<core::NodeId> silent = {}) const {
-    return ApiJson::parse(proxy_document(state, {}, std::move(silent))).at("http");
+    return ApiJson::parse(proxy_document(state, {}, {}, std::move(silent))).at("http");
   }
 
   /// The deploy's refusal of a service with this one label; empty: it is accepted.
@@ -138,7 +138,7 @@ TEST_F(ProxyDocumentTest, AHealthCheckKeepsToTheVerifiedServer) {
 
 TEST_F(ProxyDocumentTest, NoLabelBecomesAnActionOfTraefiksTemplate) {
   site("shop", {{"traefik.http.middlewares.m.addprefix.prefix", R"(\{{{ env "A" }})"}});
-  EXPECT_THAT(proxy_document(state, {}, {}), Not(HasSubstr("{{")));
+  EXPECT_THAT(proxy_document(state, {}, {}, {}), Not(HasSubstr("{{")));
   EXPECT_EQ(http()["middlewares"]["m"]["addPrefix"]["prefix"], R"(\{{{ env "A" }})");
 }
 
