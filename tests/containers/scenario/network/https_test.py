@@ -39,11 +39,9 @@ def sites(cluster):
 
 
 @pytest.fixture(autouse=True)
-def daemon_logs(cluster):
-    """For the report of a failed test."""
-    yield
-    for node in cluster.nodes.values():
-        print(f"---- the daemon of {node.name}\n{node.output()[-2000:]}")
+def daemon_logs(request, cluster):
+    """The report of a failed test shows the output of these nodes."""
+    request.node.nodes = cluster.nodes.values()
 
 
 def default_certificate(address):
