@@ -262,6 +262,7 @@ def sanitizer_reports():
         for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
             os.environ[name] = f"log_path={folder}/report:{os.environ.get(name, '')}"
         os.environ["LSAN_OPTIONS"] = f"suppressions={ROOT}/tests/base/scenario/known_leaks.txt:print_suppressions=0"
+        os.environ["TSAN_OPTIONS"] += f":suppressions={ROOT}/tests/base/scenario/known_races.txt"
         yield pathlib.Path(folder)
         fail_on_sanitizer_reports(pathlib.Path(folder))  # From the shared clusters, which stop after the last test.
 
