@@ -27,6 +27,7 @@ def application_home(name):
 def java_command(main, jars=NEWEST, heap="256m", jvm_flags=()):
     assert HOME.exists(), "./dev tools brings Kafka's jars"
     return ["java", f"-Xmx{heap}", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", ":".join(map(str, jars)),
+            "-Xlog:disable", "-Xlog:all=warning:stderr",  # By default, the JVM's warnings mix with the output that tests parse.
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", *jvm_flags, main]
 
 
